@@ -19,9 +19,9 @@ public final class Host {
 
     /** The state of a host's machine. */
     public enum State {
-        /** The host was added, but its machine has not started yet. */
+        /** Returns the host was added, but its machine has not started yet. */
         WAITING,
-        /** The machine is running. */
+        /** Returns the machine is running. */
         RUNNING,
         /** The process is stalled (SIGSTOP, a long GC pause) and can detect the pause afterwards. */
         PAUSED,
@@ -82,12 +82,12 @@ public final class Host {
         return index;
     }
 
-    /** The current address of this host. */
+    /** Returns the current address of this host. */
     public Address address() {
         return address;
     }
 
-    /** The current state of the host's machine. */
+    /** Returns the current state of the host's machine. */
     public State state() {
         return state;
     }
@@ -97,7 +97,7 @@ public final class Host {
         return state == State.RUNNING;
     }
 
-    /** Whether the host has a machine, running or paused. */
+    /** Returns whether the host has a machine, running or paused. */
     public boolean isUp() {
         return state == State.RUNNING || state == State.PAUSED;
     }
@@ -117,7 +117,7 @@ public final class Host {
         return machine;
     }
 
-    /** The traffic that the host has sent and received since it was added. */
+    /** Returns the traffic that the host has sent and received since it was added. */
     public Traffic traffic() {
         return traffic;
     }

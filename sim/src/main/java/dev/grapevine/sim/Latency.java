@@ -96,7 +96,7 @@ public sealed interface Latency {
             return baseNanos + (long) (sideNanos * StrictMath.sqrt(x * x + y * y));
         }
 
-        /** A coordinate in {@code [0, 1)}. */
+        /** Returns a coordinate in {@code [0, 1)}. */
         private double coordinate(int host, int axis) {
             return (TraceHash.mix(seed, host * 4L + axis) >>> 11) * 0x1p-53;
         }

@@ -26,7 +26,7 @@ public final class Network {
         return this;
     }
 
-    /** The default link. */
+    /** Returns the default link. */
     public Link link() {
         return link;
     }

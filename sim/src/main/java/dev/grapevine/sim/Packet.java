@@ -17,7 +17,7 @@ final class Packet {
             for (int i = 0; i < SIZES.length; i++) free.add(new ArrayList<>());
         }
 
-        /** A packet with a copy of the bytes between position and limit. */
+        /** Returns a packet with a copy of the bytes between position and limit. */
         Packet copyOf(ByteBuffer bytes, Address from, int fromHost, Address to) {
             int count = bytes.remaining();
             int sizeClass = 0;

@@ -1,5 +1,6 @@
 package dev.grapevine.sim;
 
+import java.util.Arrays;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Input;
@@ -88,7 +89,7 @@ public final class Simulation {
         return hostView;
     }
 
-    /** The network between the hosts. */
+    /** Returns the network between the hosts. */
     public Network network() {
         return network;
     }
@@ -101,7 +102,7 @@ public final class Simulation {
         return scenarioRandom;
     }
 
-    /** The seed of this run. */
+    /** Returns the seed of this run. */
     public long seed() {
         return seed;
     }
@@ -116,14 +117,14 @@ public final class Simulation {
         return events;
     }
 
-    /** A hash of everything that has happened so far. */
+    /** Returns a hash of everything that has happened so far. */
     public long traceHash() {
         return hash.value();
     }
 
     /** Adds an observer for all subsequent events. */
     public void observe(Observer observer) {
-        observers = java.util.Arrays.copyOf(observers, observers.length + 1);
+        observers = Arrays.copyOf(observers, observers.length + 1);
         observers[observers.length - 1] = observer;
     }
 
@@ -214,7 +215,7 @@ public final class Simulation {
         driver.boot(host);
     }
 
-    /** A copy of a host's disk, for {@link #restart(Host, Disk)}. */
+    /** Returns a copy of a host's disk, for {@link #restart(Host, Disk)}. */
     public Disk backup(Host host) {
         return host.disk.copy();
     }

@@ -45,17 +45,17 @@ public final class Traffic {
         return streamBytesSent;
     }
 
-    /** All bytes sent, headers included. */
+    /** Returns all bytes sent, headers included. */
     public long bytesSent() {
         return datagramBytesSent + streamBytesSent;
     }
 
-    /** All bytes received, headers included. */
+    /** Returns all bytes received, headers included. */
     public long bytesReceived() {
         return datagramBytesReceived + streamBytesReceived;
     }
 
-    /** The largest UDP payload sent. */
+    /** Returns the largest UDP payload sent. */
     public int largestDatagramBytes() {
         return largestDatagramBytes;
     }

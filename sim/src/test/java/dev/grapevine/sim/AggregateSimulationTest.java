@@ -15,13 +15,13 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Aggregates in whole nodes, on a bad network. */
+/** Tests aggregates on complete nodes over a lossy network. */
 class AggregateSimulationTest {
     private static final int NODES = 24;
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = 1)
-    void everyNodeKnowsTheSumWithOnePacketInTenLostAndAfterCrashes(long seed) {
+    void sumConvergesDespiteLossAndCrashes(long seed) {
         Simulation sim = Simulation.of(seed);
         sim.network().link(Link.LAN.loss(0.1));
         for (int i = 0; i < NODES; i++) sim.add(TestNodes::lan);
@@ -42,17 +42,17 @@ class AggregateSimulationTest {
             sum += host.index();
         }
         sim.runFor(Duration.ofSeconds(20));
-        areRight(results, NODES, sum);
+        assertEstimates(results, NODES, sum);
         for (int i = 0; i < 4; i++) {
             sim.crash(sim.hosts().get(NODES - 1 - i));
             results.remove(NODES - 1 - i);
             sum -= NODES - 1 - i;
         }
         sim.runFor(Duration.ofSeconds(60)); // the crashes are detected, and an epoch that began afterwards ends
-        areRight(results, NODES - 4, sum);
+        assertEstimates(results, NODES - 4, sum);
     }
 
-    private static void areRight(Map<Integer, AggregateResult> results, int nodes, double sum) {
+    private static void assertEstimates(Map<Integer, AggregateResult> results, int nodes, double sum) {
         assertThat(results).hasSize(nodes);
         for (AggregateResult result : results.values()) {
             assertThat(result.nodes()).isCloseTo(nodes, within(nodes * 0.01));

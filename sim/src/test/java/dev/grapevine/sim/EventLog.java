@@ -5,7 +5,7 @@ import dev.grapevine.core.Effect;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Records the events that machines publish, and the fate of packets. */
+/** Records published events and counts dropped packets. */
 final class EventLog implements Observer {
     final List<String> lines = new ArrayList<>();
     final int[] drops = new int[DropReason.values().length];
@@ -22,8 +22,8 @@ final class EventLog implements Observer {
     }
 
     @Override
-    public void dropped(long atNanos, Host from, Address to, int sizeBytes, DropReason why) {
-        drops[why.ordinal()]++;
+    public void dropped(long atNanos, Host from, Address to, int sizeBytes, DropReason reason) {
+        drops[reason.ordinal()]++;
     }
 
     long count(String part) {

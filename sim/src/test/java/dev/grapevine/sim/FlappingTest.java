@@ -12,9 +12,9 @@ import java.util.Objects;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The rule that keeps a sick node out must not hit the sides of a partition. */
+/** Flap damping must not quarantine healthy nodes on either side of a flapping partition. */
 class FlappingTest {
-    @ParameterizedTest(name = "{1} of {0} cut off for {2} s, five times, with {3} s between")
+    @ParameterizedTest(name = "{1} of {0} isolated for {2} s, five times, {3} s apart")
     @CsvSource({
         "5, 2, 4, 4, 10",
         "5, 2, 8, 4, 10",
@@ -23,16 +23,16 @@ class FlappingTest {
         "7, 2, 15, 5, 4",
         "20, 5, 8, 8, 2"
     })
-    void aPartitionThatComesAndGoesKeepsNobodyOut(int nodes, int apart, int offSeconds, int onSeconds, int seeds) {
+    void flappingPartitionQuarantinesNoNode(int nodes, int isolated, int offSeconds, int onSeconds, int seeds) {
         BitSet side = new BitSet();
-        side.set(nodes - apart, nodes);
-        Partition cut = Partition.isolate(side);
-        for (long seed = 11; seed < 11 + seeds; seed++) {
+        side.set(nodes - isolated, nodes);
+        Partition partition = Partition.isolate(side);
+        for (long seed : TestRuns.seeds(11, Math.max(1, seeds / 4), seeds).toArray()) {
             Simulation sim = cluster(nodes, seed);
             for (int i = 0; i < 5; i++) {
-                sim.network().partition(cut);
+                sim.network().partition(partition);
                 sim.runFor(Duration.ofSeconds(offSeconds));
-                sim.network().heal(cut);
+                sim.network().heal(partition);
                 sim.runFor(Duration.ofSeconds(onSeconds));
             }
             sim.runFor(Duration.ofSeconds(6));

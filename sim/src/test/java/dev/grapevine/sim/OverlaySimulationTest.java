@@ -23,20 +23,20 @@ import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that know only a few neighbours. */
+/** Tests complete nodes that use partial views (HyParView). */
 class OverlaySimulationTest {
     private final Simulation sim = Simulation.of(11);
     private final List<BitSet> received = new ArrayList<>(); // by host: sequences of host 3
-    private int twice;
+    private int duplicates;
 
     private void start(int nodes) {
         sim.observe(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (!(effect instanceof Effect.Publish(TopicEvent.Delivered delivered))) return;
-                BitSet mine = received.get(host.index());
-                if (mine.get((int) delivered.sequence())) twice++;
-                mine.set((int) delivered.sequence());
+                BitSet sequences = received.get(host.index());
+                if (sequences.get((int) delivered.sequence())) duplicates++;
+                sequences.set((int) delivered.sequence());
             }
         });
         for (int i = 0; i < nodes; i++) join();
@@ -78,18 +78,18 @@ class OverlaySimulationTest {
                 .isTrue();
         join();
         assertThat(sim.runUntil(() -> complete(50) == 201, Duration.ofSeconds(10)))
-                .as("a late joiner has what the window holds")
+                .as("a late joiner receives the retained messages")
                 .isTrue();
         for (int i = 100; i < 200; i++) sim.powerOff(sim.hosts().get(i));
         publish(3, 50);
         assertThat(sim.runUntil(() -> complete(100) == 101, Duration.ofSeconds(30)))
-                .as("half of all are gone without a word")
+                .as("half of the nodes lost power")
                 .isTrue();
-        assertThat(twice).isZero();
+        assertThat(duplicates).isZero();
     }
 
     @Test
-    void theRemainingTenthOfAClusterReunitesWithoutTheSeed() {
+    void survivingTenthReconnectsWithoutTheSeed() {
         start(400);
         sim.runFor(Duration.ofSeconds(30));
         for (Host host : sim.hosts()) if (host.index() % 10 != 3) sim.powerOff(host);
@@ -100,7 +100,7 @@ class OverlaySimulationTest {
     }
 
     @Test
-    void halvesThatWereApartComeTogetherAgain() {
+    void overlayMergesAfterPartitionHeals() {
         start(60);
         sim.runFor(Duration.ofSeconds(20));
         Partition halves = Partition.split(60, 2);
@@ -118,10 +118,10 @@ class OverlaySimulationTest {
     void idleTrafficDoesNotGrowWithTheCluster() {
         start(30);
         sim.runFor(Duration.ofSeconds(60));
-        double few = idleBytes();
+        double smallClusterBytes = idleBytes();
         for (int i = 0; i < 470; i++) join();
         sim.runFor(Duration.ofSeconds(60));
-        assertThat(idleBytes()).isLessThan(1.2 * few);
+        assertThat(idleBytes()).isLessThan(1.2 * smallClusterBytes);
         for (Host host : sim.hosts()) {
             NodeMachine node = (NodeMachine) host.machine();
             assertThat(node.membership().members()).hasSizeBetween(2, 6);
@@ -130,7 +130,7 @@ class OverlaySimulationTest {
     }
 
     @Test
-    void rumorsAndAggregatesReachAllNodesThroughNeighbours() {
+    void rumorsAndAggregatesReachAllNodes() {
         start(60);
         int[] rumors = new int[60];
         double[] sums = new double[60];
@@ -148,9 +148,9 @@ class OverlaySimulationTest {
         sim.runFor(Duration.ofSeconds(40));
         assertThat(rumors).containsOnly(1);
         for (double sum : sums) assertThat(sum).isCloseTo(60, within(0.6));
-        CommandResult refused = sim.command(sim.hosts().get(7), new StateCommand.TrackConvergence());
+        CommandResult rejected = sim.command(sim.hosts().get(7), new StateCommand.TrackConvergence());
         sim.runFor(Duration.ofMillis(1));
-        assertThat(refused.rejectionReason()).contains("not supported with a partial view");
+        assertThat(rejected.rejectionReason()).contains("not supported with a partial view");
     }
 
     private double idleBytes() {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Rumors in an otherwise quiet cluster. */
 class QuietRumorTest {
     @Test
-    void aLateNewcomerReceivesAnOldRumor() {
+    void lateJoinerReceivesAnOldRumor() {
         Simulation sim = Simulation.of(3);
         for (int i = 0; i < 2; i++) sim.add(TestNodes::lan);
         Set<Integer> receivers = new LinkedHashSet<>();

@@ -17,14 +17,13 @@ class SimulationTest {
     private static final Duration TEN_SECONDS = Duration.ofSeconds(10);
 
     static LongStream seeds() {
-        Long given = Long.getLong("grapevine.seed");
-        return given == null ? LongStream.rangeClosed(1, 20) : LongStream.of(given);
+        return TestRuns.seeds(1, 20, 20);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
     void nearlyAllNodesReceiveARumor(long seed) {
-        Simulation sim = Toy.cluster(64, seed);
+        Simulation sim = ToyMachine.cluster(64, seed);
         sim.network()
                 .link(Link.LAN
                         .loss(0.1)
@@ -32,23 +31,23 @@ class SimulationTest {
                         .reorder(0.1, 50_000_000)
                         .jitter(5_000_000));
         EventLog log = EventLog.of(sim);
-        CommandResult reply = sim.command(sim.hosts().getFirst(), new Toy.Publish(7));
+        CommandResult reply = sim.command(sim.hosts().getFirst(), new ToyMachine.Publish(7));
         sim.runFor(TEN_SECONDS);
         assertThat(reply.result()).isEqualTo(7L);
         // The residue of feedback and counter 3 is below 2 % (theory §1.7); fan-out 2 and loss move it little.
-        assertThat(log.count("Heard")).isBetween(58L, 64L);
+        assertThat(log.count("Received")).isBetween(58L, 64L);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
     void theSameSeedIsTheSameRun(long seed) {
-        assertThat(stormy(seed).traceHash()).isEqualTo(stormy(seed).traceHash());
-        assertThat(stormy(seed).traceHash()).isNotEqualTo(stormy(seed + 1).traceHash());
+        assertThat(runWithFaults(seed).traceHash()).isEqualTo(runWithFaults(seed).traceHash());
+        assertThat(runWithFaults(seed).traceHash()).isNotEqualTo(runWithFaults(seed + 1).traceHash());
     }
 
-    /** A run with most of the faults there are. */
-    static Simulation stormy(long seed) {
-        Simulation sim = Toy.cluster(40, seed);
+    /** Runs a cluster under most kinds of fault. */
+    static Simulation runWithFaults(long seed) {
+        Simulation sim = ToyMachine.cluster(40, seed);
         sim.network()
                 .link(Link.LAN
                         .latency(new Latency.LogNormal(2_000_000, 0.5))
@@ -67,7 +66,7 @@ class SimulationTest {
         for (int i = 0; i < 10; i++) {
             int host = sim.random().nextInt(40);
             long rumor = i;
-            sim.after(Duration.ofMillis(100L * i), () -> sim.command(sim.hosts().get(host), new Toy.Publish(rumor)));
+            sim.after(Duration.ofMillis(100L * i), () -> sim.command(sim.hosts().get(host), new ToyMachine.Publish(rumor)));
         }
         sim.runFor(Duration.ofSeconds(3));
         return sim;
@@ -75,9 +74,9 @@ class SimulationTest {
 
     @Test
     void addingAHostKeepsTheRandomNumbersOfTheOthers() {
-        Simulation few = Toy.cluster(3, 5);
-        Simulation more = Toy.cluster(3, 5);
-        more.add(start -> new Toy(java.util.List.of(), start.random()));
+        Simulation few = ToyMachine.cluster(3, 5);
+        Simulation more = ToyMachine.cluster(3, 5);
+        more.add(start -> new ToyMachine(java.util.List.of(), start.random()));
         for (int i = 0; i < 3; i++)
             assertThat(more.hosts().get(i).linkRandom.nextLong())
                     .isEqualTo(few.hosts().get(i).linkRandom.nextLong());
@@ -85,66 +84,66 @@ class SimulationTest {
 
     @Test
     void aPartitionKeepsARumorOnItsSideUntilItHeals() {
-        Simulation sim = Toy.cluster(20, 1);
+        Simulation sim = ToyMachine.cluster(20, 1);
         EventLog log = EventLog.of(sim);
         Partition halves = Partition.split(20, 2);
         sim.network().partition(halves);
-        sim.command(sim.hosts().getFirst(), new Toy.Publish(1));
+        sim.command(sim.hosts().getFirst(), new ToyMachine.Publish(1));
         sim.runFor(TEN_SECONDS);
         assertThat(log.lines).allMatch(line -> Integer.parseInt(line.split(" ")[0]) < 10);
         assertThat(log.drops[DropReason.PARTITION.ordinal()]).isPositive();
         sim.network().heal(halves);
-        sim.command(sim.hosts().getFirst(), new Toy.Publish(2));
+        sim.command(sim.hosts().getFirst(), new ToyMachine.Publish(2));
         sim.runFor(TEN_SECONDS);
         assertThat(log.count("id=2")).isGreaterThan(15);
     }
 
     @Test
-    void aOneWayCutIsOpenTheOtherWay() {
-        Simulation sim = Toy.cluster(2, 1);
+    void oneWayPartitionAllowsTheReverseDirection() {
+        Simulation sim = ToyMachine.cluster(2, 1);
         EventLog log = EventLog.of(sim);
         BitSet first = new BitSet();
         first.set(0);
         BitSet second = new BitSet();
         second.set(1);
         sim.network().partition(new Partition.OneWay(first, second));
-        sim.command(sim.hosts().get(0), new Toy.Publish(1));
-        sim.command(sim.hosts().get(1), new Toy.Publish(2));
+        sim.command(sim.hosts().get(0), new ToyMachine.Publish(1));
+        sim.command(sim.hosts().get(1), new ToyMachine.Publish(2));
         sim.runFor(Duration.ofSeconds(2));
-        assertThat(log.lines).anyMatch(line -> line.startsWith("0 Heard[id=2"));
-        assertThat(log.lines).noneMatch(line -> line.startsWith("1 Heard[id=1"));
+        assertThat(log.lines).anyMatch(line -> line.startsWith("0 Received[id=2"));
+        assertThat(log.lines).noneMatch(line -> line.startsWith("1 Received[id=1"));
     }
 
     @Test
-    void aResumedMachineFirstLearnsHowLongItSlept() {
-        Simulation sim = Toy.cluster(2, 1);
+    void pauseIsReportedBeforeQueuedInputs() {
+        Simulation sim = ToyMachine.cluster(2, 1);
         EventLog log = EventLog.of(sim);
-        sim.command(sim.hosts().get(0), new Toy.Publish(1));
-        sim.command(sim.hosts().get(1), new Toy.Publish(5));
+        sim.command(sim.hosts().get(0), new ToyMachine.Publish(1));
+        sim.command(sim.hosts().get(1), new ToyMachine.Publish(5));
         sim.runFor(Duration.ofMillis(50));
         sim.pause(sim.hosts().get(1));
         sim.runFor(Duration.ofSeconds(2));
-        assertThat(log.lines).noneMatch(line -> line.startsWith("1 Heard[id=1"));
+        assertThat(log.lines).noneMatch(line -> line.startsWith("1 Received[id=1"));
         sim.resume(sim.hosts().get(1));
         sim.runFor(Duration.ofMillis(1));
         assertThat(log.lines.stream().filter(line -> line.startsWith("1 ")))
-                .anyMatch(line -> line.startsWith("1 Slept[nanos=19"));
-        int slept = log.lines.indexOf(
-                log.lines.stream().filter(l -> l.contains("Slept")).findFirst().orElseThrow());
-        int receipt = log.lines.indexOf(log.lines.stream()
-                .filter(l -> l.startsWith("1 Heard[id=1"))
+                .anyMatch(line -> line.startsWith("1 Paused[nanos=19"));
+        int pauseIndex = log.lines.indexOf(
+                log.lines.stream().filter(line -> line.contains("Paused")).findFirst().orElseThrow());
+        int receiptIndex = log.lines.indexOf(log.lines.stream()
+                .filter(line -> line.startsWith("1 Received[id=1"))
                 .findFirst()
                 .orElseThrow());
-        assertThat(slept).isLessThan(receipt);
+        assertThat(pauseIndex).isLessThan(receiptIndex);
     }
 
     @Test
-    void aBlockedHostGetsEverythingLater() {
-        Simulation sim = Toy.cluster(2, 1);
+    void blockedTrafficIsDeliveredAfterUnblock() {
+        Simulation sim = ToyMachine.cluster(2, 1);
         EventLog log = EventLog.of(sim);
         sim.block(sim.hosts().get(1));
-        sim.command(sim.hosts().get(0), new Toy.Publish(1));
-        sim.command(sim.hosts().get(1), new Toy.Publish(2));
+        sim.command(sim.hosts().get(0), new ToyMachine.Publish(1));
+        sim.command(sim.hosts().get(1), new ToyMachine.Publish(2));
         sim.runFor(Duration.ofSeconds(1));
         assertThat(log.lines).hasSize(2);
         sim.unblock(sim.hosts().get(1));
@@ -154,12 +153,12 @@ class SimulationTest {
 
     @Test
     void aMovedHostIsNotReachedAtItsOldAddress() {
-        Simulation sim = Toy.cluster(2, 1);
+        Simulation sim = ToyMachine.cluster(2, 1);
         EventLog log = EventLog.of(sim);
         sim.move(sim.hosts().get(1), sim.hosts().get(1).address().withPort(1));
-        sim.command(sim.hosts().get(0), new Toy.Publish(1));
+        sim.command(sim.hosts().get(0), new ToyMachine.Publish(1));
         sim.runFor(Duration.ofSeconds(1));
-        assertThat(log.count("Heard")).isEqualTo(1);
+        assertThat(log.count("Received")).isEqualTo(1);
         assertThat(log.drops[DropReason.NO_SUCH_HOST.ordinal()]).isPositive();
     }
 
@@ -191,14 +190,14 @@ class SimulationTest {
     @Test
     void aMachineThatKeepsItsBufferReadsOverwrittenBytes() {
         Packet.Pool pool = new Packet.Pool();
-        var address = Toy.cluster(1, 1).hosts().getFirst().address();
+        var address = ToyMachine.cluster(1, 1).hosts().getFirst().address();
         Packet packet = pool.copyOf(java.nio.ByteBuffer.wrap(new byte[] {1, 2}), address, 0, address);
         pool.release(packet);
         assertThat(packet.bytes.get(0)).isEqualTo((byte) 0xDD);
     }
 
     @Test
-    void aMachineThatSpinsIsAFailure() {
+    void livelockedMachineFailsTheRun() {
         Simulation sim = Simulation.of(1);
         sim.add(start -> new Machine() {
             @Override
@@ -234,8 +233,8 @@ class SimulationTest {
 
     @Test
     void bytesAreCountedWithTheirHeaders() {
-        Simulation sim = Toy.cluster(2, 1);
-        sim.command(sim.hosts().get(0), new Toy.Publish(1));
+        Simulation sim = ToyMachine.cluster(2, 1);
+        sim.command(sim.hosts().get(0), new ToyMachine.Publish(1));
         sim.runFor(Duration.ofSeconds(1));
         Traffic traffic = sim.hosts().get(0).traffic();
         assertThat(traffic.datagramsSent()).isPositive();

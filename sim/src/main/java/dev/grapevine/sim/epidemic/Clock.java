@@ -15,7 +15,7 @@ public enum Clock {
         this.label = label;
     }
 
-    /** The name on the command line and in reports. */
+    /** Returns the name on the command line and in reports. */
     public String label() {
         return label;
     }

@@ -23,7 +23,7 @@ public enum Exchange {
         return this != PUSH;
     }
 
-    /** The name on the command line and in reports. */
+    /** Returns the name on the command line and in reports. */
     public String label() {
         return label;
     }

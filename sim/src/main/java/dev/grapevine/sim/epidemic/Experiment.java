@@ -81,17 +81,17 @@ public final class Experiment {
         }
     }
 
-    /** The epidemic that is simulated. */
+    /** Returns the epidemic that is simulated. */
     public Epidemic epidemic() {
         return epidemic;
     }
 
-    /** The number of runs requested. */
+    /** Returns the number of runs requested. */
     public int runs() {
         return results.length();
     }
 
-    /** The rule by which the update spreads. */
+    /** Returns the rule by which the update spreads. */
     public Dissemination dissemination() {
         return dissemination;
     }

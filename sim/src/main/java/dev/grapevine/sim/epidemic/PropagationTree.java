@@ -45,12 +45,12 @@ public final class PropagationTree {
         this.at[count++] = at;
     }
 
-    /** The nodes in the order of delivery. */
+    /** Returns the nodes in the order of delivery. */
     public int[] node() {
         return Arrays.copyOf(node, count);
     }
 
-    /** The node that sent the update to each; -1 for the source. */
+    /** Returns the node that sent the update to each; -1 for the source. */
     public int[] parent() {
         return Arrays.copyOf(parent, count);
     }

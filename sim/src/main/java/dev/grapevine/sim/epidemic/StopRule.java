@@ -40,7 +40,7 @@ public record StopRule(boolean feedback, boolean counter, int limit) {
         };
     }
 
-    /** The name on the command line and in reports. */
+    /** Returns the name on the command line and in reports. */
     public String label() {
         return (feedback ? "feedback-" : "blind-") + (counter ? "counter:" : "coin:") + limit;
     }

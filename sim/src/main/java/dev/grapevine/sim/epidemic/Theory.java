@@ -40,7 +40,7 @@ public final class Theory {
             this.label = label;
         }
 
-        /** The name in tables. */
+        /** Returns the name in tables. */
         public String label() {
             return label;
         }

@@ -1,5 +1,6 @@
 package dev.grapevine.sim.replay;
 
+import java.util.Arrays;
 import dev.grapevine.core.Address;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ final class ClockAlignment {
                 sendCounts.merge(key, 1, Integer::sum);
             }
         long[][] fastest = new long[nodes.size()][nodes.size()];
-        for (long[] row : fastest) java.util.Arrays.fill(row, Long.MAX_VALUE);
+        for (long[] row : fastest) Arrays.fill(row, Long.MAX_VALUE);
         for (int to = 0; to < nodes.size(); to++)
             for (NodeLog.Datagram datagram : nodes.get(to).received) {
                 Integer from = byAddress.get(datagram.peer());

@@ -147,17 +147,17 @@ public final class ClusterReplay {
         return localNanos + alignment.offsetNanos[node];
     }
 
-    /** The cluster's name. */
+    /** Returns the cluster's name. */
     public String cluster() {
         return logs.getFirst().settings.cluster();
     }
 
-    /** The recorded nodes, in the order of their names. A node that restarted appears once for each start. */
+    /** Returns the recorded nodes, in the order of their names. A node that restarted appears once for each start. */
     public List<Node> nodes() {
         return nodes;
     }
 
-    /** When the last recording ends, in the cluster's time. */
+    /** Returns when the last recording ends, in the cluster's time. */
     public long endNanos() {
         return endNanos;
     }
@@ -239,7 +239,7 @@ public final class ClusterReplay {
         return logs.stream().mapToLong(log -> log.bytesSent).sum();
     }
 
-    /** All changes of any node's view, in the order of the cluster's time. */
+    /** Returns all changes of any node's view, in the order of the cluster's time. */
     public List<Change> changes() {
         List<Change> changes = new ArrayList<>();
         for (int i = 0; i < logs.size(); i++) {
@@ -260,7 +260,7 @@ public final class ClusterReplay {
         return changes;
     }
 
-    /** The rumors, in the order of their first delivery, each with its path. */
+    /** Returns the rumors, in the order of their first delivery, each with its path. */
     public List<RumorTrace> rumorTraces() {
         Map<Address, Integer> byAddress = new HashMap<>();
         for (int i = 0; i < nodes.size(); i++) byAddress.put(nodes.get(i).address(), i);

@@ -27,7 +27,7 @@ public final class NodeReplay {
         return new NodeMachine(settings, Rng.generator(header.seed()));
     }
 
-    /** The node's settings. */
+    /** Returns the node's settings. */
     public static NodeSettings settings(Entry.Header header, KeyFinder keys) {
         return EntryDecoder.settings(header, NodeSettings.class, keys);
     }

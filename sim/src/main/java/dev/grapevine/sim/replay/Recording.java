@@ -101,7 +101,7 @@ public final class Recording {
         return found;
     }
 
-    /** The folder of the recording. */
+    /** Returns the folder of the recording. */
     public Path folder() {
         return folder;
     }
@@ -123,7 +123,7 @@ public final class Recording {
         return hasBeginning();
     }
 
-    /** Whether the recording still has its first input, which a replay needs. */
+    /** Returns whether the recording still has its first input, which a replay needs. */
     public boolean hasBeginning() {
         return header.firstInput() == 0;
     }

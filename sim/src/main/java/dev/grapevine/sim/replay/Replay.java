@@ -62,7 +62,7 @@ public final class Replay {
         return machine;
     }
 
-    /** The state of this replay. */
+    /** Returns the state of this replay. */
     public State state() {
         return state;
     }
@@ -72,22 +72,22 @@ public final class Replay {
         return divergence;
     }
 
-    /** Why the replay cannot go on; null if it can. */
+    /** Returns why the replay cannot go on; null if it can. */
     public @Nullable String incompleteReason() {
         return incompleteReason;
     }
 
-    /** How many inputs were replayed. */
+    /** Returns how many inputs were replayed. */
     public long inputs() {
         return inputs;
     }
 
-    /** The machine's time at the last input. */
+    /** Returns the machine's time at the last input. */
     public long nowNanos() {
         return last == null ? 0 : last.nowNanos();
     }
 
-    /** The machine's time at the next input; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the machine's time at the next input; {@link Long#MAX_VALUE} if there is none. */
     public long nextNanos() {
         return next == null || state != State.RUNNING ? Long.MAX_VALUE : next.nowNanos();
     }
@@ -127,7 +127,7 @@ public final class Replay {
         return state == State.RUNNING;
     }
 
-    /** The machine's effects at the last {@link #step}. Buffers are valid until the next one. */
+    /** Returns the machine's effects at the last {@link #step}. Buffers are valid until the next one. */
     public List<Effect> effects() {
         return effects.list();
     }

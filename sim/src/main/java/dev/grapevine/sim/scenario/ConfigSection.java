@@ -14,15 +14,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one object of a scenario file. A number or a duration may be a range, {@code [least, most]}, from which the
- * seed draws. Unknown keys are errors, so that a misspelt one is not ignored.
+ * Typed access to one object of a scenario file. A number or duration may be a range {@code [min, max]}, which is
+ * sampled from the seed. Unknown keys are errors, to catch typos.
  */
 final class ConfigSection {
 
     private final ConfigObject object;
     private final String path;
     private final long seed;
-    private final Set<String> asked = new TreeSet<>();
+    private final Set<String> knownKeys = new TreeSet<>();
 
     ConfigSection(ConfigObject object, String path, long seed) {
         this.object = object;
@@ -31,22 +31,22 @@ final class ConfigSection {
     }
 
     boolean has(String key) {
-        asked.add(key);
+        knownKeys.add(key);
         return object.get(key) != null;
     }
 
-    String text(String key, String byDefault) {
+    String text(String key, String defaultValue) {
         ConfigValue value = value(key);
-        if (value == null) return byDefault;
-        if (value.valueType() != ConfigValueType.STRING) throw at(value, name(key) + " must be a text");
+        if (value == null) return defaultValue;
+        if (value.valueType() != ConfigValueType.STRING) throw errorAt(value, name(key) + " must be a string");
         return String.valueOf(value.unwrapped());
     }
 
-    /** One of {@code choices}. */
-    String choice(String key, List<String> choices, String byDefault) {
-        String text = text(key, byDefault);
+    /** Returns a string that must be one of {@code choices}. */
+    String choice(String key, List<String> choices, String defaultValue) {
+        String text = text(key, defaultValue);
         if (!choices.contains(text))
-            throw at(object.get(key), name(key) + " is \"" + text + "\": one of " + String.join(", ", choices));
+            throw errorAt(object.get(key), name(key) + " must be one of " + String.join(", ", choices) + ": \"" + text + "\"");
         return text;
     }
 
@@ -55,69 +55,69 @@ final class ConfigSection {
         if (value == null) return false;
         if (String.valueOf(value.unwrapped()).equals("true")) return true;
         if (String.valueOf(value.unwrapped()).equals("false")) return false;
-        throw at(value, name(key) + " must be true or false");
+        throw errorAt(value, name(key) + " must be true or false");
     }
 
-    double number(String key, double byDefault, double least, double most) {
+    double number(String key, double defaultValue, double min, double max) {
         ConfigValue value = value(key);
-        return value == null ? byDefault : drawn(key, value, least, most, ConfigSection::plain, "");
+        return value == null ? defaultValue : sample(key, value, min, max, ConfigSection::parseNumber, "");
     }
 
-    int whole(String key, int byDefault, int least, int most) {
-        return (int) Math.round(number(key, byDefault, least, most));
+    int integer(String key, int defaultValue, int min, int max) {
+        return (int) Math.round(number(key, defaultValue, min, max));
     }
 
-    long nanos(String key, long byDefault) {
+    long nanos(String key, long defaultValue) {
         ConfigValue value = value(key);
         return value == null
-                ? byDefault
-                : (long) drawn(key, value, 0, 1e18, ConfigSection::nanos, ", such as 250ms or 10s");
+                ? defaultValue
+                : (long) sample(key, value, 0, 1e18, ConfigSection::nanos, ", expected a duration such as 250ms or 10s");
     }
 
-    /** A number of hosts, or a share of them as in {@code "1%"} (at least one). */
-    int hosts(String key, int byDefault, int nodes) {
+    /** Returns a host count, given as a number or as a percentage such as {@code "1%"} (at least one host). */
+    int hosts(String key, int defaultValue, int nodes) {
         ConfigValue value = value(key);
-        if (value == null) return byDefault;
-        double share = drawn(key, value, 0, Math.max(nodes, 100), text -> hosts(text, nodes), " or a share such as 1%");
-        if (share > nodes) throw at(value, name(key) + " is " + (long) share + ": there are only " + nodes + " nodes");
-        return (int) Math.round(share);
+        if (value == null) return defaultValue;
+        double count = sample(key, value, 0, Math.max(nodes, 100), text -> hosts(text, nodes), ", expected a count or a percentage such as 1%");
+        if (count > nodes) throw errorAt(value, name(key) + " must not exceed the " + nodes + " nodes: " + (long) count);
+        return (int) Math.round(count);
     }
 
-    List<Integer> wholes(String key) {
+    List<Integer> integers(String key) {
         ConfigValue value = value(key);
-        List<Integer> wholes = new ArrayList<>();
-        if (value == null) return wholes;
-        if (!(value.unwrapped() instanceof List<?> list)) throw at(value, name(key) + " must be a list of numbers");
+        List<Integer> integers = new ArrayList<>();
+        if (value == null) return integers;
+        if (!(value.unwrapped() instanceof List<?> list)) throw errorAt(value, name(key) + " must be a list of numbers");
         for (Object entry : list) {
-            double number = plain(String.valueOf(entry));
-            if (!(number >= 0)) throw at(value, name(key) + " must be a list of numbers");
-            wholes.add((int) number);
+            double number = parseNumber(String.valueOf(entry));
+            if (!(number >= 0)) throw errorAt(value, name(key) + " must be a list of numbers");
+            integers.add((int) number);
         }
-        return wholes;
+        return integers;
     }
 
-    /** Draws from the seed whether something happens, by its chance. Without the key it always happens. */
-    boolean happens(String key) {
+    /** Returns true with the probability under {@code key}, sampled from the seed. The default probability is 1. */
+    boolean sampleChance(String key) {
         double chance = number(key, 1, 0, 1);
         return chance >= 1 || generator(key).nextDouble() < chance;
     }
 
-    /** A square of durations, row by row. */
+    /** Returns a square matrix of durations, row by row. */
     long[][] matrix(String key) {
         ConfigValue value = value(key);
         if (value == null || !(value.unwrapped() instanceof List<?> rows) || rows.isEmpty())
-            throw at(
+            throw errorAt(
                     value == null ? object : value,
                     name(key) + " must be rows of durations, [[0ms, 20ms], [20ms, 0ms]]");
         long[][] matrix = new long[rows.size()][];
         for (int i = 0; i < matrix.length; i++) {
             if (!(rows.get(i) instanceof List<?> row) || row.size() != matrix.length)
-                throw at(value, name(key) + " must be square: " + matrix.length + " rows of as many durations");
+                throw errorAt(value, name(key) + " must be square: " + matrix.length + " rows of equal length");
             matrix[i] = new long[matrix.length];
             for (int j = 0; j < matrix.length; j++) {
                 double nanos = nanos(String.valueOf(row.get(j)));
                 if (!(nanos >= 0 && nanos <= 1e18))
-                    throw at(value, name(key) + " holds " + row.get(j) + ", which is no duration such as 20ms");
+                    throw errorAt(value, name(key) + " has an invalid duration: " + row.get(j));
                 matrix[i][j] = (long) nanos;
             }
         }
@@ -128,7 +128,7 @@ final class ConfigSection {
         ConfigValue value = value(key);
         if (value == null)
             return new ConfigSection(com.typesafe.config.ConfigFactory.empty().root(), name(key), seed);
-        if (!(value instanceof ConfigObject child)) throw at(value, name(key) + " must be a section, { ... }");
+        if (!(value instanceof ConfigObject child)) throw errorAt(value, name(key) + " must be a section, { ... }");
         return new ConfigSection(child, name(key), seed);
     }
 
@@ -137,65 +137,66 @@ final class ConfigSection {
         List<ConfigSection> sections = new ArrayList<>();
         if (value == null) return sections;
         if (!(value instanceof com.typesafe.config.ConfigList list))
-            throw at(value, name(key) + " must be a list, [ ... ]");
+            throw errorAt(value, name(key) + " must be a list, [ ... ]");
         for (ConfigValue entry : list) {
             String child = name(key) + "[" + sections.size() + "]";
-            if (!(entry instanceof ConfigObject part)) throw at(entry, child + " must be a section, { ... }");
-            sections.add(new ConfigSection(part, child, seed));
+            if (!(entry instanceof ConfigObject element)) throw errorAt(entry, child + " must be a section, { ... }");
+            sections.add(new ConfigSection(element, child, seed));
         }
         return sections;
     }
 
-    /** Refuses unknown keys. Call it when everything has been read. */
-    void finish() {
+    /** Rejects unknown keys. Call after all keys have been read. */
+    void rejectUnknownKeys() {
         for (String key : new TreeSet<>(object.keySet()))
-            if (!asked.contains(key))
-                throw at(object.get(key), "unknown key " + name(key) + ": known are " + String.join(", ", asked));
+            if (!knownKeys.contains(key))
+                throw errorAt(object.get(key), "unknown key " + name(key) + "; known keys: " + String.join(", ", knownKeys));
     }
 
-    ScenarioException wrong(String what) {
-        return at(object, (path.isEmpty() ? "" : path + ": ") + what);
+    ScenarioException error(String message) {
+        return errorAt(object, (path.isEmpty() ? "" : path + ": ") + message);
     }
 
-    static ScenarioException at(@Nullable ConfigValue value, String what) {
-        if (value == null) return new ScenarioException(what);
+    static ScenarioException errorAt(@Nullable ConfigValue value, String message) {
+        if (value == null) return new ScenarioException(message);
         ConfigOrigin origin = value.origin();
         String file = origin.filename() != null
                 ? origin.filename()
                 : origin.description().replaceFirst(": \\d+$", "");
-        return new ScenarioException(file + (origin.lineNumber() > 0 ? ":" + origin.lineNumber() : "") + ": " + what);
+        return new ScenarioException(file + (origin.lineNumber() > 0 ? ":" + origin.lineNumber() : "") + ": " + message);
     }
 
     private interface Parser {
-        /** NaN if the text has another form. */
+        /** Parses a value; returns NaN if it is malformed. */
         double parse(String text);
     }
 
-    private double drawn(String key, ConfigValue value, double least, double most, Parser parser, String hint) {
-        List<?> ends = value.unwrapped() instanceof List<?> list ? list : List.of(value.unwrapped());
-        double[] numbers = new double[ends.size()];
+    private double sample(String key, ConfigValue value, double min, double max, Parser parser, String hint) {
+        List<?> bounds = value.unwrapped() instanceof List<?> list ? list : List.of(value.unwrapped());
+        double[] numbers = new double[bounds.size()];
         for (int i = 0; i < numbers.length; i++) {
-            numbers[i] = parser.parse(String.valueOf(ends.get(i)));
+            numbers[i] = parser.parse(String.valueOf(bounds.get(i)));
             if (Double.isNaN(numbers[i]))
-                throw at(value, name(key) + " is " + ends.get(i) + ", which is not a value of its kind" + hint);
-            if (!(numbers[i] >= least && numbers[i] <= most))
-                throw at(value, name(key) + " is " + ends.get(i) + ": from " + text(least) + " to " + text(most));
+                throw errorAt(value, name(key) + " has an invalid value: " + bounds.get(i) + hint);
+            if (!(numbers[i] >= min && numbers[i] <= max))
+                throw errorAt(value, name(key) + " must be between " + text(min) + " and " + text(max) + ": " + bounds.get(i));
         }
         if (numbers.length == 1) return numbers[0];
         if (numbers.length != 2 || numbers[0] > numbers[1])
-            throw at(value, name(key) + " is " + value.unwrapped() + ": a range is [least, most]");
+            throw errorAt(value, name(key) + " must be a range [min, max]: " + value.unwrapped());
         return numbers[0] + (numbers[1] - numbers[0]) * generator(key).nextDouble();
     }
 
     /**
-     * A generator that depends only on the seed and the key, so that changing one value leaves the others as they are.
+     * Returns a generator that depends only on the seed and the key, so that overriding one value does not change the
+     * others.
      */
     private RandomGenerator generator(String key) {
         return Rng.generator(seed * 0x9E37_79B9_7F4A_7C15L + SeedSalts.of(name(key)));
     }
 
     private @Nullable ConfigValue value(String key) {
-        asked.add(key);
+        knownKeys.add(key);
         return object.get(key);
     }
 
@@ -207,7 +208,7 @@ final class ConfigSection {
         return number == (long) number ? Long.toString((long) number) : Double.toString(number);
     }
 
-    private static double plain(String text) {
+    private static double parseNumber(String text) {
         try {
             return text.endsWith("%")
                     ? Double.parseDouble(text.substring(0, text.length() - 1)) / 100
@@ -218,7 +219,7 @@ final class ConfigSection {
     }
 
     private static double hosts(String text, int nodes) {
-        double number = plain(text);
+        double number = parseNumber(text);
         return text.endsWith("%") ? Math.max(1, Math.round(number * nodes)) : number;
     }
 

@@ -1,24 +1,25 @@
 package dev.grapevine.sim.scenario;
 
+import java.util.Arrays;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** What the nodes send and hold on each day of a long run. */
+/** Samples traffic and memory on each day of a long run, to detect leaks. */
 final class DailyUsage {
     static final long DAY_NANOS = 86_400_000_000_000L;
 
     /**
-     * One day.
+     * One day's sample.
      *
-     * @param starts of processes until now
-     * @param bytesPerSecond sent by each node, with headers
-     * @param heldBytes memory of a node at the end of the day, on average
-     * @param mostBytes the same for the node that holds most
+     * @param starts process starts so far
+     * @param bytesPerSecond sent per node, including headers
+     * @param meanMemoryBytes mean memory per node at the end of the day
+     * @param maxMemoryBytes maximum memory of any node at the end of the day
      */
-    private record Day(int number, int starts, long bytesPerSecond, long heldBytes, long mostBytes) {}
+    private record Day(int number, int starts, long bytesPerSecond, long meanMemoryBytes, long maxMemoryBytes) {}
 
     private final Simulation sim;
     private final List<Day> days = new ArrayList<>();
@@ -28,39 +29,42 @@ final class DailyUsage {
         this.sim = sim;
     }
 
-    /** A day is over. */
+    /** Takes the sample at the end of a day. */
     void sample() {
         List<Host> hosts = sim.hosts().stream().filter(Host::isUp).toList();
         long sent = sim.hosts().stream()
                 .mapToLong(host -> host.traffic().bytesSent())
                 .sum();
-        long[] held = hosts.stream()
+        long[] memory = hosts.stream()
                 .mapToLong(host -> Footprint.of(host.machine()))
                 .sorted()
                 .toArray();
-        long all = java.util.Arrays.stream(held).sum();
-        int count = Math.max(1, held.length);
+        long total = Arrays.stream(memory).sum();
+        int count = Math.max(1, memory.length);
         days.add(new Day(
                 days.size() + 1,
                 sim.hosts().stream().mapToInt(Host::boots).sum(),
                 (sent - sentBefore) / count / (DAY_NANOS / 1_000_000_000L),
-                all / count,
-                held.length == 0 ? 0 : held[held.length - 1]));
+                total / count,
+                memory.length == 0 ? 0 : memory[memory.length - 1]));
         sentBefore = sent;
     }
 
-    /** The rows of a table. */
+    /** Returns the rows of a table. */
     List<List<Object>> rows() {
         return days.stream()
-                .map(day -> List.<Object>of(day.number, day.starts, day.bytesPerSecond, day.heldBytes, day.mostBytes))
+                .map(day -> List.<Object>of(day.number, day.starts, day.bytesPerSecond, day.meanMemoryBytes, day.maxMemoryBytes))
                 .toList();
     }
 
-    /** By what factor traffic or memory grew from the second third of the days to the last one; 0 if the run was short. */
+    /**
+     * Returns the factor by which traffic or memory grew from the middle third of the run to the last third; 0 for a
+     * short run.
+     */
     double growth() {
         int third = days.size() / 3;
         if (third == 0) return 0;
-        return Math.max(growth(third, Day::bytesPerSecond), growth(third, Day::heldBytes));
+        return Math.max(growth(third, Day::bytesPerSecond), growth(third, Day::meanMemoryBytes));
     }
 
     private double growth(int third, ToLongFunction<Day> value) {

@@ -7,21 +7,26 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.topic.TopicEvent;
 
-/** Names events for people. A record would print its bytes as an identity hash, which differs from run to run. */
+/**
+ * Formats events for transcripts. A record's {@code toString} would print byte arrays as identity hashes, which differ
+ * between runs.
+ */
 public final class EventText {
     private EventText() {}
 
-    /** One line. Rumors and changes of members are left to the caller, who knows the names of nodes. */
+    /**
+     * Returns a one-line description. The caller formats rumors and membership changes, since it knows the node names.
+     */
     public static String of(Event event) {
         return switch (event) {
-            case NodeEvent.KnownPeersChanged(var addresses) -> "remembers " + addresses.size() + " addresses";
-            case StateEvent.Persist(var items) -> "stores " + items.size() + " entries of state";
+            case NodeEvent.KnownPeersChanged(var addresses) -> "persists " + addresses.size() + " peer addresses";
+            case StateEvent.Persist(var items) -> "persists " + items.size() + " state entries";
             case TopicEvent.Delivered message ->
-                "gets message " + message.sequence() + " of "
+                "receives message " + message.sequence() + " of "
                         + message.publisher().origin() + " on topic "
                         + message.publisher().topic() + " after " + message.hops() + " hops" + size(message.bytes());
-            case RequestReceived call -> "gets call " + call.handler() + " of " + call.sender() + size(call.payload());
-            case QueryReceived query -> "gets query " + query.name() + " of " + query.sender() + size(query.payload());
+            case RequestReceived request -> "receives request " + request.handler() + " from " + request.sender() + size(request.payload());
+            case QueryReceived query -> "receives query " + query.name() + " from " + query.sender() + size(query.payload());
             default -> event.toString();
         };
     }

@@ -4,9 +4,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The limits that a run must keep, by the names of their rules. {@code docs/simulation/scenarios.md} explains them. */
+/** The bounds in a scenario's {@code expect} block, by name. See {@code docs/simulation/scenarios.md}. */
 record Expectations(Map<String, Double> limits, boolean exactlyFaulty) {
-    private static final List<String> TIMES = List.of(
+    private static final List<String> DURATIONS = List.of(
             "joined-within",
             "converged-within",
             "detect-median",
@@ -25,20 +25,20 @@ record Expectations(Map<String, Double> limits, boolean exactlyFaulty) {
 
     static Expectations read(ConfigSection section) {
         Map<String, Double> limits = new HashMap<>(); // looked up, never iterated
-        for (String rule : TIMES) if (section.has(rule)) limits.put(rule, (double) section.nanos(rule, 0));
+        for (String name : DURATIONS) if (section.has(name)) limits.put(name, (double) section.nanos(name, 0));
         limits.put("max-packet", 1400.0);
-        for (String rule : NUMBERS) if (section.has(rule)) limits.put(rule, section.number(rule, 0, 0, 1e12));
+        for (String name : NUMBERS) if (section.has(name)) limits.put(name, section.number(name, 0, 0, 1e12));
         Expectations expect = new Expectations(limits, section.flag("exactly-faulty"));
-        section.finish();
+        section.rejectUnknownKeys();
         return expect;
     }
 
-    boolean has(String rule) {
-        return limits.containsKey(rule);
+    boolean has(String name) {
+        return limits.containsKey(name);
     }
 
-    /** Infinite if there is no limit. Times are nanoseconds. */
-    double limit(String rule) {
-        return limits.getOrDefault(rule, Double.POSITIVE_INFINITY);
+    /** Returns the bound, or infinity if there is none. Durations are in nanoseconds. */
+    double limit(String name) {
+        return limits.getOrDefault(name, Double.POSITIVE_INFINITY);
     }
 }

@@ -23,24 +23,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/** Causes a scenario's faults. Each has its own random numbers, so that leaving one out changes no other. */
+/** Injects a scenario's faults. Each fault has its own generator, so that removing one does not change the others. */
 final class FaultInjector {
     private static final long STARVED_RUN_NANOS = 50_000_000;
 
     private final ScenarioRun run;
     private final Simulation sim;
-    private final RunMetrics measures;
-    private final Map<Integer, Long> clocks = new HashMap<>(); // how far each host's clock shall be off, milliseconds
+    private final RunMetrics metrics;
+    private final Map<Integer, Long> clockOffsets = new HashMap<>(); // the intended wall-clock offset of each host, in milliseconds
     private long published;
 
-    FaultInjector(ScenarioRun run, Simulation sim, RunMetrics measures) {
+    FaultInjector(ScenarioRun run, Simulation sim, RunMetrics metrics) {
         this.run = run;
         this.sim = sim;
-        this.measures = measures;
+        this.metrics = metrics;
     }
 
-    void arrange(Fault fault, int number) {
-        RandomGenerator random = Rng.generator(sim.seed() * 31 + number * 0x9E37_79B9L + SeedSalts.of(fault.kind()));
+    void schedule(Fault fault, int index) {
+        RandomGenerator random = Rng.generator(sim.seed() * 31 + index * 0x9E37_79B9L + SeedSalts.of(fault.kind()));
         sim.at(fault.atNanos(), () -> begin(fault, random));
     }
 
@@ -53,20 +53,19 @@ final class FaultInjector {
             publish(fault, random, sim.nowNanos() + fault.forNanos());
             return;
         }
-        PacketCapture tap = run.tap();
-        if (tap != null && fault.kind().equals("replay")) {
-            // Sent to their receivers, and to another host. Without encryption nodes cannot tell a replayed packet from
-            // a new one.
-            if (!run.isSealed()) return;
-            tap.replayAll(null, null);
-            for (Host other : pick(1, random)) tap.replayAll(null, other.address());
+        PacketCapture capture = run.capture();
+        if (capture != null && fault.kind().equals("replay")) {
+            // Replay to the original receivers and to one other host. Only encrypted clusters have replay protection.
+            if (!run.isEncrypted()) return;
+            capture.replayAll(null, null);
+            for (Host other : pick(1, random)) capture.replayAll(null, other.address());
             return;
         }
-        if (tap != null && fault.kind().equals("extreme-values")) {
-            // Only members of an encrypted cluster could send such packets.
-            if (run.isSealed()) return;
-            measures.forged(sim.nowNanos());
-            tap.replayMutated((int) fault.amount(), random, new ExtremeValueMutator("sim0", random));
+        if (capture != null && fault.kind().equals("extreme-values")) {
+            // In an encrypted cluster, only a member could forge such packets.
+            if (run.isEncrypted()) return;
+            metrics.forged(sim.nowNanos());
+            capture.replayMutated((int) fault.amount(), random, new ExtremeValueMutator("sim0", random));
             return;
         }
         if (fault.kind().equals("churn")) {
@@ -79,30 +78,30 @@ final class FaultInjector {
             return;
         }
         List<Host> hosts = pick(fault.hosts(), random);
-        if (!fault.isHarmless() && !network(fault.kind())) for (Host host : hosts) measures.afflicted.set(host.index());
-        if (network(fault.kind())) {
-            cut(fault, hosts);
+        if (!fault.isHarmless() && !isPartition(fault.kind())) for (Host host : hosts) metrics.faulty.set(host.index());
+        if (isPartition(fault.kind())) {
+            partition(fault, hosts);
             return;
         }
         for (int i = 0; i < hosts.size(); i++) {
             Host host = hosts.get(i);
             long delay = i * fault.overNanos() / hosts.size();
-            long ends = delay + fault.forNanos();
-            long last = fault.forNanos() == 0 ? Long.MAX_VALUE : sim.nowNanos() + ends;
+            long endDelay = delay + fault.forNanos();
+            long endNanos = fault.forNanos() == 0 ? Long.MAX_VALUE : sim.nowNanos() + endDelay;
             after(delay, () -> {
-                on(fault, host);
-                if (fault.onNanos() > 0) blink(fault, host, last);
+                apply(fault, host);
+                if (fault.onNanos() > 0) flap(fault, host, endNanos);
             });
         }
         if (fault.forNanos() == 0) return;
         // In reverse order, so that two swaps that share a host are undone correctly.
         for (int i = hosts.size() - 1; i >= 0; i--) {
             Host host = hosts.get(i);
-            after(i * fault.overNanos() / hosts.size() + fault.forNanos(), () -> off(fault, host));
+            after(i * fault.overNanos() / hosts.size() + fault.forNanos(), () -> revert(fault, host));
         }
     }
 
-    /** Running hosts, in random order. */
+    /** Picks up to {@code count} running hosts at random. */
     private List<Host> pick(int count, RandomGenerator random) {
         List<Host> running = new ArrayList<>();
         for (Host host : sim.hosts()) if (host.isUp() && !run.nodes().isClone(host)) running.add(host);
@@ -110,10 +109,10 @@ final class FaultInjector {
         return running.subList(0, Math.min(count, running.size()));
     }
 
-    /** Hosts publish at random, at the fault's mean interval: rumors and messages on topics, most of them small. */
-    private void publish(Fault fault, RandomGenerator random, long lastNanos) {
+    /** Publishes rumors and topic messages, most of them small, as a Poisson process with the fault's mean interval. */
+    private void publish(Fault fault, RandomGenerator random, long endNanos) {
         after((long) (fault.amount() * Rng.exponential(random)), () -> {
-            if (sim.nowNanos() >= lastNanos) return;
+            if (sim.nowNanos() >= endNanos) return;
             for (Host host : pick(fault.hosts(), random)) {
                 int size = random.nextInt(50) == 0 ? random.nextInt(50_000) : 8 + random.nextInt(200);
                 byte[] bytes =
@@ -127,66 +126,70 @@ final class FaultInjector {
                                     "t" + random.nextInt(3), guarantee, run.scenario().retentionMillis, bytes));
                 }
             }
-            publish(fault, random, lastNanos);
+            publish(fault, random, endNanos);
         });
     }
 
-    /** Starts another machine with the name and the disk of this one. */
-    private void copy(Fault fault, Host host) {
+    /** Starts a second process with this host's node name and a copy of its disk. */
+    private void startClone(Fault fault, Host host) {
         int index = sim.hosts().size();
         run.nodes().cloned(index, host.index());
         Disk disk = sim.backup(host);
-        Host copy = run.addNode(0);
+        Host clone = run.addNode(0);
         after(1, () -> {
-            sim.crash(copy);
-            sim.restart(copy, disk);
-            run.join(copy);
+            sim.crash(clone);
+            sim.restart(clone, disk);
+            run.join(clone);
         });
         after(fault.forNanos() - 1, () -> {
-            if (copy.isUp()) sim.crash(copy);
+            if (clone.isUp()) sim.crash(clone);
         });
     }
 
-    /** Hosts crash at random, at the fault's mean interval, and come back after a while. */
-    private void churn(Fault fault, RandomGenerator random, long lastNanos) {
+    /**
+     * Crashes random hosts as a Poisson process with the fault's mean interval, and restarts them after their downtime.
+     */
+    private void churn(Fault fault, RandomGenerator random, long endNanos) {
         after((long) (fault.amount() * Rng.exponential(random)), () -> {
-            if (sim.nowNanos() >= lastNanos) return;
+            if (sim.nowNanos() >= endNanos) return;
             for (Host host : pick(fault.hosts(), random)) {
-                measures.afflicted.set(host.index());
+                metrics.faulty.set(host.index());
                 stop(host, false);
                 after(fault.downNanos(), () -> start(host, fault.flag()));
             }
-            churn(fault, random, lastNanos);
+            churn(fault, random, endNanos);
         });
     }
 
-    /** An overloaded machine lets the process run for some milliseconds, and then wait for up to {@code longest}. */
-    private void starve(Host host, long longest, RandomGenerator random, long lastNanos) {
+    /**
+     * Simulates CPU starvation: the process runs for a few milliseconds, then stalls for up to {@code maxPauseNanos}.
+     */
+    private void starve(Host host, long maxPauseNanos, RandomGenerator random, long endNanos) {
         after(random.nextLong(STARVED_RUN_NANOS), () -> {
-            if (sim.nowNanos() >= lastNanos) return;
+            if (sim.nowNanos() >= endNanos) return;
             sim.pause(host);
-            after(random.nextLong(Math.max(1, longest)), () -> {
+            after(random.nextLong(Math.max(1, maxPauseNanos)), () -> {
                 sim.resume(host);
-                starve(host, longest, random, lastNanos);
+                starve(host, maxPauseNanos, random, endNanos);
             });
         });
     }
 
-    /** Turns the fault off and on again until the end. It starts turned on. */
-    private void blink(Fault fault, Host host, long lastNanos) {
+    /** Toggles an active fault off and on until it ends. */
+    private void flap(Fault fault, Host host, long endNanos) {
         after(fault.onNanos(), () -> {
-            if (sim.nowNanos() >= lastNanos) return;
-            off(fault, host);
+            if (sim.nowNanos() >= endNanos) return;
+            revert(fault, host);
             after(fault.offNanos(), () -> {
-                if (sim.nowNanos() >= lastNanos) return;
-                on(fault, host);
-                blink(fault, host, lastNanos);
+                if (sim.nowNanos() >= endNanos) return;
+                apply(fault, host);
+                flap(fault, host, endNanos);
             });
         });
     }
 
-    private void on(Fault fault, Host host) {
-        if (silences(fault.kind())) measures.silenced(host);
+    private void apply(Fault fault, Host host) {
+        if (silences(fault.kind())) metrics.silenced(host);
         switch (fault.kind()) {
             case "crash" -> stop(host, false);
             case "power-off" -> stop(host, true);
@@ -205,7 +208,7 @@ final class FaultInjector {
             case "pause" -> sim.pause(host);
             case "suspend" -> sim.suspend(host);
             case "clock" -> setClock(host, (long) (fault.amount() * 1_000));
-            case "clone" -> copy(fault, host);
+            case "clone" -> startClone(fault, host);
             case "block" -> sim.block(host);
             case "slow" -> sim.slow(host, Duration.ofNanos((long) fault.amount()));
             case "drift" -> sim.drift(host, (long) (fault.amount() * 1_000));
@@ -215,7 +218,7 @@ final class FaultInjector {
             case "lose-received" -> sim.setInboundLoss(host, new Loss.Independent(fault.amount()));
             case "move" -> move(host);
             case "swap" -> swap(host);
-            case "wrong-seed" -> run.joinStrangers(host);
+            case "wrong-seed" -> run.joinWrongCluster(host);
             case "leave" -> sim.command(host, new MemberCommand.Leave());
             case "gossip" -> {
                 byte[] payload = ("rumor of " + host.index()).getBytes(StandardCharsets.UTF_8);
@@ -225,8 +228,8 @@ final class FaultInjector {
         }
     }
 
-    private void off(Fault fault, Host host) {
-        if (silences(fault.kind())) measures.unsilenced(host);
+    private void revert(Fault fault, Host host) {
+        if (silences(fault.kind())) metrics.unsilenced(host);
         switch (fault.kind()) {
             case "crash", "power-off" -> start(host, false);
             case "pause", "suspend" -> sim.resume(host);
@@ -237,31 +240,34 @@ final class FaultInjector {
             case "drop-inbound", "lose-received" -> sim.setInboundLoss(host, Loss.NONE);
             case "drop-outbound", "lose-sent" -> sim.setOutboundLoss(host, Loss.NONE);
             case "swap" -> swap(host);
-            default -> {} // the others have no end
+            default -> {} // the other faults need no undoing
         }
     }
 
-    /** Nobody sets the clock of a sleeping machine. A node could not know that it slept if no clock of its own went on. */
+    /**
+     * Sets the wall-clock offset, deferred while the host is paused: a node can detect a suspend only if its wall clock
+     * advances.
+     */
     private void setClock(Host host, long offsetMillis) {
-        clocks.put(host.index(), offsetMillis);
+        clockOffsets.put(host.index(), offsetMillis);
         setClock(host);
     }
 
     private void setClock(Host host) {
         if (host.state() == Host.State.PAUSED) after(1_000_000_000L, () -> setClock(host));
-        else sim.setWallOffset(host, clocks.getOrDefault(host.index(), 0L));
+        else sim.setWallOffset(host, clockOffsets.getOrDefault(host.index(), 0L));
     }
 
-    private void stop(Host host, boolean silently) {
+    private void stop(Host host, boolean powerOff) {
         if (!host.isUp()) return;
-        if (silently) sim.powerOff(host);
+        if (powerOff) sim.powerOff(host);
         else sim.crash(host);
-        measures.crashed(host);
+        metrics.crashed(host);
     }
 
     private void start(Host host, boolean wipe) {
         if (host.isUp()) return;
-        measures.returned(host);
+        metrics.restarted(host);
         if (wipe) sim.restartWithoutDisk(host);
         else sim.restart(host);
         run.join(host);
@@ -269,7 +275,7 @@ final class FaultInjector {
 
     private void start(Host host, Disk backup) {
         if (host.isUp()) return;
-        measures.returned(host);
+        metrics.restarted(host);
         sim.restart(host, backup);
         run.join(host);
     }
@@ -284,11 +290,11 @@ final class FaultInjector {
     private void swap(Host host) {
         Host other = sim.hosts().get((host.index() + 1) % sim.hosts().size());
         if (other == host) return;
-        measures.afflicted.set(other.index());
+        metrics.faulty.set(other.index());
         sim.swapAddresses(host, other);
     }
 
-    /** Whether such a host seems dead to the others. */
+    /** Returns whether the fault makes a host appear dead to the others. */
     private static boolean silences(String kind) {
         return kind.equals("pause")
                 || kind.equals("suspend")
@@ -297,37 +303,37 @@ final class FaultInjector {
                 || kind.equals("drop-inbound");
     }
 
-    private static boolean network(String kind) {
+    private static boolean isPartition(String kind) {
         return kind.equals("partition") || kind.equals("ring") || kind.equals("block-udp");
     }
 
-    private void cut(Fault fault, List<Host> hosts) {
-        int all = sim.hosts().size();
+    private void partition(Fault fault, List<Host> hosts) {
+        int hostCount = sim.hosts().size();
         BitSet chosen = new BitSet();
         for (Host host : hosts) chosen.set(host.index());
-        Partition cut = switch (fault.kind()) {
-            case "ring" -> new Partition.Ring(all, (int) fault.amount());
+        Partition partition = switch (fault.kind()) {
+            case "ring" -> new Partition.Ring(hostCount, (int) fault.amount());
             case "block-udp" -> new Partition.OneWay(chosen, chosen);
             default ->
                 fault.flag()
-                        ? oneWay(chosen, all)
-                        : chosen.cardinality() == all
-                                ? Partition.split(all, (int) fault.amount())
+                        ? oneWay(chosen, hostCount)
+                        : chosen.cardinality() == hostCount
+                                ? Partition.split(hostCount, (int) fault.amount())
                                 : Partition.isolate(chosen);
         };
-        Partition inForce = fault.onNanos() > 0
-                ? new Partition.FlipFlop(cut, sim.nowNanos(), fault.onNanos(), fault.offNanos())
-                : cut;
-        sim.network().partition(inForce, fault.kind().equals("block-udp") ? Partition.Scope.UDP : Partition.Scope.ALL);
-        if (fault.forNanos() > 0) after(fault.forNanos(), () -> sim.network().heal(inForce));
+        Partition effective = fault.onNanos() > 0
+                ? new Partition.FlipFlop(partition, sim.nowNanos(), fault.onNanos(), fault.offNanos())
+                : partition;
+        sim.network().partition(effective, fault.kind().equals("block-udp") ? Partition.Scope.UDP : Partition.Scope.ALL);
+        if (fault.forNanos() > 0) after(fault.forNanos(), () -> sim.network().heal(effective));
     }
 
-    /** Stops what the chosen hosts send to the others. If all are chosen, the first half counts. */
-    private static Partition oneWay(BitSet chosen, int all) {
+    /** Blocks packets from the chosen hosts to the others. If all hosts are chosen, the first half are the senders. */
+    private static Partition oneWay(BitSet chosen, int hostCount) {
         BitSet senders = (BitSet) chosen.clone();
-        if (senders.cardinality() == all) senders.clear(all / 2, all);
+        if (senders.cardinality() == hostCount) senders.clear(hostCount / 2, hostCount);
         BitSet receivers = new BitSet();
-        receivers.set(0, all);
+        receivers.set(0, hostCount);
         receivers.andNot(senders);
         return new Partition.OneWay(senders, receivers);
     }

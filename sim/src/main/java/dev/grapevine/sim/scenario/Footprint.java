@@ -16,15 +16,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates the memory of a machine: everything reachable from it, without the parts that all machines share. */
+/** Estimates a machine's heap usage by walking its object graph, excluding objects that all machines share. */
 final class Footprint {
     private static final int OBJECT_BYTES = 32;
     private static final Set<Class<?>> SHARED = Set.of(Effects.class, NodeSettings.class, Envelope.class);
 
-    private record Found(Object object, String owner) {}
+    private record Reference(Object object, String owner) {}
 
     private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-    private final ArrayDeque<Found> open = new ArrayDeque<>();
+    private final ArrayDeque<Reference> pending = new ArrayDeque<>();
     private final Map<String, Long> byClass = new TreeMap<>();
 
     private Footprint() {}
@@ -33,20 +33,20 @@ final class Footprint {
         return byClass(machine).values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Bytes by the class of ours that holds them in its fields. */
+    /** Returns the estimated bytes, grouped by the Grapevine class whose fields retain them. */
     static Map<String, Long> byClass(@Nullable Object machine) {
         Footprint footprint = new Footprint();
         footprint.add(machine, "");
-        for (Found next; (next = footprint.open.poll()) != null; ) footprint.look(next.object, next.owner);
+        for (Reference next; (next = footprint.pending.poll()) != null; ) footprint.visit(next.object, next.owner);
         return footprint.byClass;
     }
 
     private void add(@Nullable Object object, String owner) {
         if (object == null || object instanceof Enum || object instanceof Class || !seen.add(object)) return;
-        open.add(new Found(object, owner));
+        pending.add(new Reference(object, owner));
     }
 
-    private void look(Object object, String owner) {
+    private void visit(Object object, String owner) {
         Class<?> type = object.getClass();
         long bytes = OBJECT_BYTES;
         if (object instanceof byte[] array) bytes += array.length;
@@ -57,10 +57,10 @@ final class Footprint {
         else if (object instanceof BitSet bits) bytes += bits.size() / 8;
         else if (object instanceof Object[] array) {
             bytes += 4L * array.length;
-            for (Object each : array) add(each, owner);
-        } else if (object instanceof Collection<?> all) {
-            for (Object each : all) add(each, owner);
-            bytes += 8L * all.size();
+            for (Object element : array) add(element, owner);
+        } else if (object instanceof Collection<?> collection) {
+            for (Object element : collection) add(element, owner);
+            bytes += 8L * collection.size();
         } else if (object instanceof Map<?, ?> map) {
             bytes += 32L * map.size();
             map.forEach((key, value) -> {
@@ -69,14 +69,14 @@ final class Footprint {
             });
         } else if (type.getName().startsWith("dev.grapevine.") && !type.isHidden()) {
             if (SHARED.contains(type)) return;
-            fields(object, type, type.isRecord() ? owner : type.getSimpleName());
+            addFields(object, type, type.isRecord() ? owner : type.getSimpleName());
         }
         byClass.merge(owner, bytes, Long::sum);
     }
 
-    private void fields(Object object, Class<?> type, String owner) {
-        for (Class<?> each = type; each != null && each != Object.class; each = each.getSuperclass()) {
-            for (Field field : each.getDeclaredFields()) {
+    private void addFields(Object object, Class<?> type, String owner) {
+        for (Class<?> current = type; current != null && current != Object.class; current = current.getSuperclass()) {
+            for (Field field : current.getDeclaredFields()) {
                 if (Modifier.isStatic(field.getModifiers()) || field.getType().isPrimitive()) continue;
                 try {
                     field.setAccessible(true);

@@ -5,38 +5,38 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest state of each member that each host published, in the host's current process. It stores rows of
- * references: N nodes have N² of them, but share the members themselves.
+ * The last state of each member that each host's current process published. N nodes need N² references, but the member
+ * objects are shared.
  */
 final class LastSeenMembers {
-    private static final @Nullable Member[] NOBODY = {};
+    private static final @Nullable Member[] EMPTY = {};
 
     private @Nullable Member[][] rows = {};
     private int[] boots = {};
 
     /**
-     * Stores the new state that {@code observer} has of a member. Returns the previous one; null if there is none since
-     * the observer's start.
+     * Stores {@code observer}'s new state of a member. Returns the previous one, or null if there is none since the
+     * observer started.
      */
     @Nullable
-    Member put(int observer, int boots, int member, Member now) {
+    Member put(int observer, int boots, int member, Member state) {
         if (observer >= rows.length) grow(observer);
         if (this.boots[observer] != boots) {
             this.boots[observer] = boots;
-            rows[observer] = NOBODY;
+            rows[observer] = EMPTY;
         }
         @Nullable Member[] row = rows[observer];
         if (member >= row.length)
             rows[observer] = row = Arrays.copyOf(row, Math.max(member + 1, row.length + (row.length >> 2) + 8));
         Member before = row[member];
-        row[member] = now;
+        row[member] = state;
         return before;
     }
 
     private void grow(int observer) {
-        int known = rows.length;
-        rows = Arrays.copyOf(rows, Math.max(observer + 1, known * 2));
+        int oldLength = rows.length;
+        rows = Arrays.copyOf(rows, Math.max(observer + 1, oldLength * 2));
         boots = Arrays.copyOf(boots, rows.length);
-        Arrays.fill(rows, known, rows.length, NOBODY);
+        Arrays.fill(rows, oldLength, rows.length, EMPTY);
     }
 }

@@ -7,13 +7,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A machine's present view of the members, for any protocol.
+ * A machine's current membership view, independent of its protocol.
  *
- * @param liveMembers members that the node sees alive, itself included
+ * @param liveMembers the number of members that the node considers alive, including itself
  * @param digest equal for machines with equal views
- * @param isLeaving whether the node has announced that it leaves
- * @param all the members that the node knows
- * @param evidence why a member has its status; empty for an unknown member
+ * @param isLeaving whether the node has started a graceful leave
+ * @param all supplies all known members
+ * @param evidence returns the evidence for a member's status; empty for an unknown member
  */
 record MembershipView(
         int liveMembers,

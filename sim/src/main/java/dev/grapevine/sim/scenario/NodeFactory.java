@@ -26,30 +26,30 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the node machines of a cluster. Host 7 runs the member {@code n7}. */
 final class NodeFactory implements MachineFactory {
-    private static final String REMEMBERED = "remembered";
+    private static final String KNOWN_PEERS = "known-peers";
 
     private final MembershipSettings settings;
     private final RumorSettings rumors;
-    private final ProtocolSettings parts;
+    private final ProtocolSettings protocolSettings;
     private final int clusters;
     private final @Nullable Protocol protocol;
     private final @Nullable KeyRing keys;
     private final Map<Integer, Integer> clones = new HashMap<>(); // looked up, never iterated
     private @Nullable Member[] newest = {}; // by host: the newest state of its member
 
-    /** @param protocol null for our own */
+    /** @param protocol null for the native protocol */
     NodeFactory(
             MembershipSettings settings,
             RumorSettings rumors,
-            ProtocolSettings parts,
+            ProtocolSettings protocolSettings,
             int clusters,
             @Nullable Protocol protocol,
-            boolean sealed) {
-        this.keys = sealed ? KeyRing.of(new byte[KeyRing.KEY_BYTES]) : null;
+            boolean encrypted) {
+        this.keys = encrypted ? KeyRing.of(new byte[KeyRing.KEY_BYTES]) : null;
         this.protocol = protocol;
         this.settings = settings;
         this.rumors = rumors;
-        this.parts = parts;
+        this.protocolSettings = protocolSettings;
         this.clusters = clusters;
     }
 
@@ -59,7 +59,7 @@ final class NodeFactory implements MachineFactory {
             String cluster = "sim" + clusterOf(start.host());
             return new ProtocolAdapter(protocol, cluster, name(start.host()), start);
         }
-        Object remembered = start.disk().read(REMEMBERED);
+        Object knownPeers = start.disk().read(KNOWN_PEERS);
         NodeSettings node = new NodeSettings(
                 "sim" + clusterOf(start.host()),
                 name(clones.getOrDefault(start.host(), start.host())),
@@ -70,18 +70,18 @@ final class NodeFactory implements MachineFactory {
                 start.random().nextLong(),
                 settings,
                 rumors,
-                remembered instanceof NodeEvent.KnownPeersChanged(List<Address> addresses) ? addresses : List.of(),
-                parts);
+                knownPeers instanceof NodeEvent.KnownPeersChanged(List<Address> addresses) ? addresses : List.of(),
+                protocolSettings);
         return new NodeMachine(node, start.random(), this::intern);
     }
 
     @Override
     public void published(Event event, Disk disk) {
-        if (event instanceof NodeEvent.KnownPeersChanged) disk.write(REMEMBERED, event);
-        if (event instanceof StateEvent.Persist kept) PersistedState.keep(kept, disk);
+        if (event instanceof NodeEvent.KnownPeersChanged) disk.write(KNOWN_PEERS, event);
+        if (event instanceof StateEvent.Persist persist) PersistedState.persist(persist, disk);
     }
 
-    /** The cluster of a host. The clusters alternate, so that neighbours are strangers. */
+    /** Returns the cluster of a host. Hosts are assigned round-robin, so adjacent hosts are in different clusters. */
     int clusterOf(int host) {
         return host % clusters;
     }
@@ -91,7 +91,7 @@ final class NodeFactory implements MachineFactory {
         clones.put(host, original);
     }
 
-    /** Whether a host has the name of another. */
+    /** Returns whether a host uses another host's node name. */
     boolean isClone(Host host) {
         return clones.containsKey(host.index());
     }
@@ -100,21 +100,21 @@ final class NodeFactory implements MachineFactory {
         return "n" + host;
     }
 
-    /** The host that runs a member. */
+    /** Returns the host that runs a member. */
     static int host(String name) {
         return Integer.parseInt(name, 1, name.length(), 10);
     }
 
-    /** The member view of a host's machine; null while none runs. */
-    static @Nullable MembershipView beliefs(Host host) {
-        if (host.machine() instanceof ProtocolAdapter foreign) return foreign.beliefs();
+    /** Returns the membership view of a host's machine, or null if the host is down. */
+    static @Nullable MembershipView view(Host host) {
+        if (host.machine() instanceof ProtocolAdapter adapter) return adapter.view();
         if (!(host.machine() instanceof NodeMachine node)) return null;
         Membership members = node.membership();
         return new MembershipView(
                 members.liveMembers(), members.digest(), members.isLeaving(), members::members, members::why);
     }
 
-    // Thousands of nodes that know the same members share one object for each.
+    // Interns a member, so that thousands of nodes with the same view share one object per member.
     private Member intern(Member member) {
         int host = host(member.name());
         if (host >= newest.length) newest = Arrays.copyOf(newest, Math.max(host + 1, 2 * newest.length));

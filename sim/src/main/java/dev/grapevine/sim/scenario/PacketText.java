@@ -9,20 +9,20 @@ import java.util.Locale;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** Names the messages in a packet for people, for example {@code ping #12, alive n3}. */
+/** Formats the messages in a packet for transcripts, for example {@code ping #12, alive n3}. */
 final class PacketText {
     private PacketText() {}
 
     static String of(ByteBuffer packet, NodeMachine node) {
         StringJoiner names = new StringJoiner(", ");
         try {
-            boolean clear = node.peek(packet, message -> {
-                if (!(message instanceof Handshake introduction)) names.add(name(message));
-                else if (introduction.cookie() != 0) names.add("address check");
+            boolean plaintext = node.peek(packet, message -> {
+                if (!(message instanceof Handshake handshake)) names.add(name(message));
+                else if (handshake.cookie() != 0) names.add("address validation");
             });
-            if (!clear) return "a sealed packet";
+            if (!plaintext) return "an encrypted packet";
         } catch (MalformedPacketException e) {
-            names.add("unreadable: " + e.reason());
+            names.add("malformed: " + e.reason());
         }
         return names.length() == 0 ? "an empty packet" : names.toString();
     }
@@ -30,8 +30,8 @@ final class PacketText {
     private static String name(@Nullable Object message) {
         if (message == null) return "unknown";
         Class<?> type = message.getClass();
-        Class<?> around = message instanceof Message ? null : type.getEnclosingClass();
-        String name = ((around == null ? "" : around.getSimpleName()) + type.getSimpleName())
+        Class<?> enclosing = message instanceof Message ? null : type.getEnclosingClass();
+        String name = ((enclosing == null ? "" : enclosing.getSimpleName()) + type.getSimpleName())
                 .replaceAll("Message|Part", "")
                 .replaceAll("(?<=[a-z])(?=[A-Z])", " ")
                 .toLowerCase(Locale.ROOT);
@@ -41,7 +41,7 @@ final class PacketText {
                     case Message.Ack ack -> " #" + ack.sequence();
                     case Message.PingRequest request -> " #" + request.sequence();
                     case Message.Nack nack -> " #" + nack.sequence();
-                    case Message.MemberRecord known -> " " + known.member().name();
+                    case Message.MemberRecord record -> " " + record.member().name();
                     case Message.Update update -> " " + update.name();
                     default -> "";
                 };

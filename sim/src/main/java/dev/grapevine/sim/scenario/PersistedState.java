@@ -10,19 +10,19 @@ import java.util.List;
 
 /** Stores replicated state on a host's disk, and restores it when the host starts again. */
 final class PersistedState {
-    private static final String ITEM = "state ";
+    private static final String FILE_PREFIX = "state ";
 
     private PersistedState() {}
 
-    static void keep(StateEvent.Persist kept, Disk disk) {
-        for (StorageRecord each : kept.items()) {
-            String name = ITEM + HexFormat.of().formatHex(each.key());
-            if (each.value() == null) disk.delete(name);
-            else disk.write(name, each);
+    static void persist(StateEvent.Persist event, Disk disk) {
+        for (StorageRecord item : event.items()) {
+            String name = FILE_PREFIX + HexFormat.of().formatHex(item.key());
+            if (item.value() == null) disk.delete(name);
+            else disk.write(name, item);
         }
     }
 
-    /** The first input of a restarted node. */
+    /** Returns the restore command, which is the first input of a restarted node. */
     static StateCommand.Restore restore(Disk disk) {
         List<StorageRecord> items = new ArrayList<>();
         for (Object file : disk.files().values()) if (file instanceof StorageRecord item) items.add(item);

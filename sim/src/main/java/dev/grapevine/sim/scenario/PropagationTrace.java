@@ -5,8 +5,8 @@ import dev.grapevine.sim.epidemic.PropagationTree;
 /**
  * How one update spread through a cluster.
  *
- * @param title the update, in words
- * @param nodes how many could receive it
- * @param tree times are seconds of virtual time
+ * @param title a description of the update
+ * @param nodes the number of nodes that could receive it
+ * @param tree the deliveries, timed in seconds of virtual time
  */
 public record PropagationTrace(String title, int nodes, PropagationTree tree) {}

@@ -12,26 +12,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another protocol that scenarios can run, with {@code protocol = NAME}; found with {@link java.util.ServiceLoader}.
- * The events of its machines are translated into core's events, which the measurements and rules use.
+ * A {@link java.util.ServiceLoader} interface for other protocols, which a scenario selects with {@code protocol =
+ * NAME}. Their events are translated into core's events, on which metrics and invariants are defined.
  */
 public interface Protocol {
-    /** The protocol's name in scenarios. */
+    /** Returns the protocol's name in scenarios. */
     String name();
 
     /**
-     * A new machine.
+     * Creates a machine.
      *
-     * @param cluster the name of its cluster, if the protocol has such names
-     * @param node the name of its member
+     * @param cluster the cluster name, if the protocol has one
+     * @param node the node name
      */
     Machine start(String cluster, String node, BootContext start);
 
-    /** Translates a command for this protocol; null if the protocol has none like it. */
+    /** Translates a command for this protocol. Returns null if there is no equivalent. */
     @Nullable
     Command command(MemberCommand command);
 
-    /** Translates the events of one machine, from its start on. */
+    /** Creates the translator for one machine's events. */
     Translator translator(String node);
 
     /** Translates the events of one machine into core's events. */
@@ -43,7 +43,7 @@ public interface Protocol {
          */
         void translate(Event event, long atNanos, Consumer<? super MembershipEvent> listener);
 
-        /** Why a member has its status: its evidence, oldest first; empty for an unknown member. */
+        /** Returns the evidence for a member's status, oldest first; empty for an unknown member. */
         List<Evidence> why(String member);
     }
 }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a machine of another protocol. Translates our commands for it, and its events into ours. */
+/** Wraps a machine of another protocol, translating native commands for it and its events into native ones. */
 final class ProtocolAdapter implements Machine {
     private final String name;
     private final Protocol protocol;
@@ -37,22 +37,22 @@ final class ProtocolAdapter implements Machine {
 
     @Override
     public void handle(Input input, long nowNanos, Effects effects) {
-        Input theirs = input;
-        if (input instanceof Input.CommandReceived(long id, Command command) && command instanceof MemberCommand ours) {
-            Command translated = protocol.command(ours);
+        Input forwarded = input;
+        if (input instanceof Input.CommandReceived(long id, Command command) && command instanceof MemberCommand memberCommand) {
+            Command translated = protocol.command(memberCommand);
             if (translated == null) {
                 effects.add(new Effect.Reject(
-                        id, protocol.name() + " has no " + command.getClass().getSimpleName()));
+                        id, protocol.name() + " does not support " + command.getClass().getSimpleName()));
                 return;
             }
-            leaving |= ours instanceof MemberCommand.Leave;
-            theirs = new Input.CommandReceived(id, translated);
+            leaving |= memberCommand instanceof MemberCommand.Leave;
+            forwarded = new Input.CommandReceived(id, translated);
         }
-        machine.handle(theirs, nowNanos, effects);
+        machine.handle(forwarded, nowNanos, effects);
         for (Effect effect : effects.list())
             if (effect instanceof Effect.Publish publish) translator.translate(publish.event(), nowNanos, events::add);
         for (MembershipEvent event : events) {
-            if (event instanceof MemberChanged change) changed(change);
+            if (event instanceof MemberChanged change) onChange(change);
             effects.add(new Effect.Publish(event));
         }
         events.clear();
@@ -63,21 +63,21 @@ final class ProtocolAdapter implements Machine {
         return machine.nextDeadlineNanos();
     }
 
-    private void changed(MemberChanged change) {
-        Member now = change.member();
-        boolean forgotten = change.kind() == MembershipEvent.Kind.REAPED;
-        Member before = forgotten ? members.remove(now.name()) : members.put(now.name(), now);
+    private void onChange(MemberChanged change) {
+        Member member = change.member();
+        boolean reaped = change.kind() == MembershipEvent.Kind.REAPED;
+        Member before = reaped ? members.remove(member.name()) : members.put(member.name(), member);
         count(before, -1);
-        if (!forgotten) count(now, 1);
+        if (!reaped) count(member, 1);
     }
 
-    private void count(@Nullable Member member, int by) {
+    private void count(@Nullable Member member, int delta) {
         if (member == null || !member.isLive()) return;
-        live += by;
+        live += delta;
         digest ^= (int) Member.hash(member.name());
     }
 
-    MembershipView beliefs() {
+    MembershipView view() {
         boolean knowsItself = members.containsKey(name);
         return new MembershipView(
                 knowsItself ? live : live + 1,

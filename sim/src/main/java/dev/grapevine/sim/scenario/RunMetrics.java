@@ -1,5 +1,6 @@
 package dev.grapevine.sim.scenario;
 
+import java.util.Arrays;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;
@@ -22,26 +23,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a run: when crashes are detected, which members are accused wrongly, what is sent, and whether the rules hold
- * at every event.
+ * Observes a run: measures detection times, false positives and traffic, and checks the membership and rumor invariants
+ * after every event.
  */
 final class RunMetrics implements Observer {
     private static final long SECOND = 1_000_000_000L;
 
-    /** Breaches kept of each rule: a broken rule tends to break again at every later event. */
-    private static final int MAX_BREACHES = 5;
+    /** Violations recorded per invariant; once violated, an invariant tends to fail on every later event. */
+    private static final int MAX_VIOLATIONS = 5;
 
-    final Samples first = new Samples();
-    final Samples pairs = new Samples();
-    final Samples all = new Samples();
-    final Samples silent = new Samples();
+    final Samples firstDetection = new Samples();
+    final Samples pairDetection = new Samples();
+    final Samples fullDetection = new Samples();
+    final Samples silenceDetection = new Samples();
     final Samples bytesPerSecond = new Samples();
     final Samples packetsPerSecond = new Samples();
     final Samples receivedPerSecond = new Samples();
-    final List<Violation> breaches = new ArrayList<>();
+    final List<Violation> violations = new ArrayList<>();
     final BitSet sizesSeen = new BitSet(); // only counted
-    final BitSet afflicted = new BitSet();
-    /** Members that ran or paused while somebody in their reach declared them failed. */
+    final BitSet faulty = new BitSet();
+    /** Members that a reachable node declared failed while they were running or paused. */
     final BitSet liveFailed = new BitSet();
 
     int falseByHealthy;
@@ -50,45 +51,42 @@ final class RunMetrics implements Observer {
     private final Simulation sim;
     private final NodeFactory nodes;
     private final double maxPacketBytes;
-    private final double failedNanos; // longest time for which a live, reachable member may count as failed
+    private final double maxFailedNanos; // the maximum time for which a live, reachable member may be considered failed
     private final Map<Integer, Long> crashedAt = new HashMap<>(); // looked up, never iterated
-    private final Map<Integer, BitSet> foundBy = new TreeMap<>();
-    private final Map<Integer, Long> lastFound = new TreeMap<>();
-    private final LastSeenMembers newest = new LastSeenMembers();
+    private final Map<Integer, BitSet> detectedBy = new TreeMap<>();
+    private final Map<Integer, Long> lastDetectionNanos = new TreeMap<>();
+    private final LastSeenMembers lastSeen = new LastSeenMembers();
     private final long[] events = new long[Kind.values().length];
     private final Set<String> delivered = new HashSet<>(); // looked up, never iterated
     private final Set<String> sent = new HashSet<>(); // looked up, never iterated
     private final List<String> unexplained = new ArrayList<>();
-    private @Nullable Timeline chronicle;
+    private @Nullable Timeline timeline;
     private long forgedNanos = -1;
     private long[] bytesBefore = {};
     private long[] packetsBefore = {};
     private long[] receivedBefore = {};
     private final Map<Integer, Long> silentSince = new HashMap<>(); // looked up, never iterated
-    /**
-     * Observer and member, with the time since when the member has been live and reachable while the observer sees it
-     * failed.
-     */
-    private final TreeMap<Long, Long> heldFailed = new TreeMap<>();
+    /** Per (observer, member) pair marked failed, the time since which the member has been live and reachable. */
+    private final TreeMap<Long, Long> consideredFailed = new TreeMap<>();
 
     RunMetrics(Simulation sim, NodeFactory nodes, Expectations expect) {
         this.sim = sim;
         this.nodes = nodes;
         maxPacketBytes = expect.limit("max-packet");
-        failedNanos = expect.limit("failed-at-most");
+        maxFailedNanos = expect.limit("failed-at-most");
     }
 
-    /** Sends crashes and seconds to a chronicle. */
-    void chronicle(Timeline written) {
-        chronicle = written;
+    /** Forwards crashes and samples to a timeline. */
+    void setTimeline(Timeline timeline) {
+        this.timeline = timeline;
     }
 
-    /** From now on some messages come from no node. */
+    /** Records that an attacker has injected forged packets. */
     void forged(long nowNanos) {
         forgedNanos = nowNanos;
     }
 
-    /** When a stranger last forged packets; -1 for never. */
+    /** Returns when an attacker last forged packets, or -1. */
     long forgedNanos() {
         return forgedNanos;
     }
@@ -97,39 +95,39 @@ final class RunMetrics implements Observer {
         return forgedNanos >= 0;
     }
 
-    /** A host can no longer send or receive. Starts to time the first member that reports it failed. */
+    /** Records that a host can no longer send or receive, and starts timing its first failure declaration. */
     void silenced(Host host) {
         silentSince.put(host.index(), sim.nowNanos());
     }
 
-    /** The host can send and receive again. */
+    /** Records that the host can send and receive again. */
     void unsilenced(Host host) {
         silentSince.remove(host.index());
     }
 
-    /** A host's process ended without an announcement, and the other members should detect that. */
+    /** Records a crash that the other members should detect. */
     void crashed(Host host) {
-        if (chronicle != null) chronicle.crashed(host);
+        if (timeline != null) timeline.crashed(host);
         crashedAt.put(host.index(), sim.nowNanos());
-        foundBy.put(host.index(), new BitSet());
+        detectedBy.put(host.index(), new BitSet());
     }
 
-    /** The host runs again, so its crash need not be detected any more. */
-    void returned(Host host) {
-        heldFailed.subMap((long) host.index() << 32, (host.index() + 1L) << 32).clear();
+    /** Records a restart, after which the crash no longer needs to be detected. */
+    void restarted(Host host) {
+        consideredFailed.subMap((long) host.index() << 32, (host.index() + 1L) << 32).clear();
         crashedAt.remove(host.index());
-        foundBy.remove(host.index());
-        lastFound.remove(host.index());
+        detectedBy.remove(host.index());
+        lastDetectionNanos.remove(host.index());
     }
 
     /** Adds the traffic since the last sample. */
     void sample(long nanos) {
-        if (chronicle != null) chronicle.sample();
+        if (timeline != null) timeline.sample();
         List<Host> hosts = sim.hosts();
         int before = bytesBefore.length;
-        bytesBefore = java.util.Arrays.copyOf(bytesBefore, hosts.size());
-        packetsBefore = java.util.Arrays.copyOf(packetsBefore, hosts.size());
-        receivedBefore = java.util.Arrays.copyOf(receivedBefore, hosts.size());
+        bytesBefore = Arrays.copyOf(bytesBefore, hosts.size());
+        packetsBefore = Arrays.copyOf(packetsBefore, hosts.size());
+        receivedBefore = Arrays.copyOf(receivedBefore, hosts.size());
         for (int i = 0; i < hosts.size(); i++) {
             long bytes = hosts.get(i).traffic().bytesSent();
             long packets = hosts.get(i).traffic().datagramsSent();
@@ -145,74 +143,76 @@ final class RunMetrics implements Observer {
         }
     }
 
-    /** Checks every second whether any node sees a member failed that has been live and reachable for too long. */
-    void lookForWronglyFailed() {
+    /** Checks whether any node has considered a live, reachable member failed for too long. Called every second. */
+    void checkStaleFailures() {
         long now = sim.nowNanos();
-        for (Map.Entry<Long, Long> held : heldFailed.entrySet()) {
-            Host observer = sim.hosts().get((int) (held.getKey() >>> 32));
-            Host member = sim.hosts().get((int) (long) held.getKey());
-            if (!inReach(observer, member, now)) held.setValue(now);
-            else if (now - held.getValue() > failedNanos) {
-                breach(
+        for (Map.Entry<Long, Long> entry : consideredFailed.entrySet()) {
+            Host observer = sim.hosts().get((int) (entry.getKey() >>> 32));
+            Host member = sim.hosts().get((int) (long) entry.getKey());
+            if (!canCommunicate(observer, member, now)) entry.setValue(now);
+            else if (now - entry.getValue() > maxFailedNanos) {
+                violation(
                         "failed-at-most",
-                        "%s holds %s failed, which has been live and in reach for %.1f s"
-                                .formatted(observer, NodeFactory.name(member.index()), (now - held.getValue()) / 1e9));
-                held.setValue(now);
+                        "%s considers %s failed, although it has been live and reachable for %.1f s"
+                                .formatted(observer, NodeFactory.name(member.index()), (now - entry.getValue()) / 1e9));
+                entry.setValue(now);
             }
         }
     }
 
-    private boolean inReach(Host observer, Host member, long now) {
-        return speaks(observer) && speaks(member) && isOpen(observer, member, now);
+    private boolean canCommunicate(Host observer, Host member, long now) {
+        return isHealthy(observer) && isHealthy(member) && isReachable(observer, member, now);
     }
 
-    /** Whether no cut separates the two hosts. A member behind a cut is rightly seen as dead. */
-    private boolean isOpen(Host observer, Host member, long now) {
+    /**
+     * Returns whether no partition separates the hosts. Declaring a partitioned member failed is not a false positive.
+     */
+    private boolean isReachable(Host observer, Host member, long now) {
         return sim.network().isReachable(observer, member, true, now)
                 && sim.network().isReachable(member, observer, true, now);
     }
 
-    private static boolean speaks(Host host) {
-        MembershipView node = NodeFactory.beliefs(host);
+    private static boolean isHealthy(Host host) {
+        MembershipView node = NodeFactory.view(host);
         return host.isRunning() && !host.isImpaired() && node != null && !node.isLeaving();
     }
 
-    /** Adds for each crash that all living members detected the time until the last one did. */
+    /** Records the time to full detection of each crash that all live members detected. */
     void finish() {
-        lastFound.forEach((host, at) -> {
-            if (missing(foundBy.getOrDefault(host, new BitSet())) == 0) all.add(at - crashedAt.getOrDefault(host, 0L));
+        lastDetectionNanos.forEach((host, atNanos) -> {
+            if (undetected(detectedBy.getOrDefault(host, new BitSet())) == 0) fullDetection.add(atNanos - crashedAt.getOrDefault(host, 0L));
         });
     }
 
-    /** How often members changed in any node's view, by kind; kinds that did not occur are left out. */
+    /** Returns the number of membership events on all nodes, by kind, omitting kinds that did not occur. */
     Map<Kind, Long> events() {
         Map<Kind, Long> counts = new TreeMap<>();
         for (Kind kind : Kind.values()) if (events[kind.ordinal()] > 0) counts.put(kind, events[kind.ordinal()]);
         return counts;
     }
 
-    /** Whether there is a crash to detect. */
+    /** Returns whether there is a crash to detect. */
     boolean hasCrashes() {
-        return !foundBy.isEmpty();
+        return !detectedBy.isEmpty();
     }
 
-    /** How many living members have not detected a crash yet, over all crashes. */
-    long missing() {
-        long missing = 0;
-        for (BitSet found : foundBy.values()) missing += missing(found);
-        return missing;
+    /** Returns the number of (crash, live member) pairs that are still undetected. */
+    long undetected() {
+        long undetected = 0;
+        for (BitSet detectors : detectedBy.values()) undetected += undetected(detectors);
+        return undetected;
     }
 
-    private long missing(BitSet found) {
+    private long undetected(BitSet detectors) {
         return sim.hosts().stream()
-                .filter(host -> host.isUp() && !found.get(host.index()))
+                .filter(host -> host.isUp() && !detectors.get(host.index()))
                 .count();
     }
 
-    /** Records a broken rule. */
-    void breach(String rule, String detail) {
-        if (breaches.stream().filter(known -> known.invariant().equals(rule)).count() < MAX_BREACHES)
-            breaches.add(new Violation(rule, sim.nowNanos(), detail));
+    /** Records a violation. */
+    void violation(String invariant, String detail) {
+        if (violations.stream().filter(known -> known.invariant().equals(invariant)).count() < MAX_VIOLATIONS)
+            violations.add(new Violation(invariant, sim.nowNanos(), detail));
     }
 
     @Override
@@ -220,88 +220,88 @@ final class RunMetrics implements Observer {
         if (effect instanceof Effect.SendDatagram send) {
             int size = send.packet().remaining();
             largestPacketBytes = Math.max(largestPacketBytes, size);
-            if (size > maxPacketBytes) breach("packet-budget", host + " sent " + size + " bytes");
+            if (size > maxPacketBytes) violation("packet-budget", host + " sent " + size + " bytes");
         } else if (effect instanceof Effect.Publish publish) {
-            published(atNanos, host, publish.event());
+            onEvent(atNanos, host, publish.event());
         }
     }
 
     @Override
     public void handled(long atNanos, Host host) {
         if (unexplained.isEmpty()) return;
-        MembershipView node = NodeFactory.beliefs(host);
+        MembershipView node = NodeFactory.view(host);
         for (String member : unexplained)
             if (node != null && node.why(member).isEmpty())
-                breach("evidence-never-empty", host + " cannot say why it changed its mind about " + member);
+                violation("evidence-never-empty", host + " has no evidence for the status change of " + member);
         unexplained.clear();
     }
 
-    private void published(long atNanos, Host host, Event event) {
+    private void onEvent(long atNanos, Host host, Event event) {
         switch (event) {
             case MembershipEvent.MemberChanged(Kind kind, Member member, Member before, Evidence evidence) -> {
                 events[kind.ordinal()]++;
-                changed(atNanos, host, kind, member, before == null);
+                onMemberChanged(atNanos, host, kind, member, before == null);
             }
-            case Rumor rumor -> rumor(host, rumor);
+            case Rumor rumor -> onRumor(host, rumor);
             default -> {}
         }
-        MembershipView node = NodeFactory.beliefs(host);
+        MembershipView node = NodeFactory.view(host);
         if (node != null) sizesSeen.set(node.liveMembers());
     }
 
-    /** @param isNew whether the host did not know the member, perhaps no longer */
-    private void changed(long atNanos, Host host, Kind kind, Member member, boolean isNew) {
+    /** @param isNew whether the member was absent from the host's view, possibly because it was reaped */
+    private void onMemberChanged(long atNanos, Host host, Kind kind, Member member, boolean isNew) {
         int index = NodeFactory.host(member.name());
-        if (failedNanos < Double.POSITIVE_INFINITY) {
+        if (maxFailedNanos < Double.POSITIVE_INFINITY) {
             long pair = (long) host.index() << 32 | index;
-            if (kind == Kind.FAILED) heldFailed.put(pair, atNanos);
-            else heldFailed.remove(pair);
+            if (kind == Kind.FAILED) consideredFailed.put(pair, atNanos);
+            else consideredFailed.remove(pair);
         }
         if (kind == Kind.REAPED) return;
-        Member known = newest.put(host.index(), host.boots(), index, member);
-        boolean back = known != null
+        Member known = lastSeen.put(host.index(), host.boots(), index, member);
+        boolean regressed = known != null
                 && (member.generation() < known.generation()
                         || member.generation() == known.generation() && member.incarnation() < known.incarnation());
-        // The host had forgotten the member. Only a process that has left can never come back. One that was removed
-        // after a long failure returns with a newer incarnation.
+        // The member had been reaped. Only a process that left gracefully must never return; one that was reaped after
+        // a long failure returns with a newer incarnation.
         if (isNew && known != null)
-            back = known.status() == Status.LEFT
+            regressed = known.status() == Status.LEFT
                     && member.generation() == known.generation()
                     && member.incarnation() <= known.incarnation()
                     && member.isLive();
-        if (back) breach("monotonic-incarnations", host + " knew " + known + " and now believes " + member);
+        if (regressed) violation("monotonic-incarnations", host + " went back from " + known + " to " + member);
         if (nodes.clusterOf(index) != nodes.clusterOf(host.index()))
-            breach("cluster-isolation", host + " knows " + member.name() + " of another cluster");
+            violation("cluster-isolation", host + " knows " + member.name() + " of another cluster");
         unexplained.add(member.name());
-        if (kind == Kind.FAILED) failed(atNanos, host, member);
+        if (kind == Kind.FAILED) onFailed(atNanos, host, member);
     }
 
-    private void failed(long atNanos, Host host, Member member) {
+    private void onFailed(long atNanos, Host host, Member member) {
         int index = NodeFactory.host(member.name());
         Long silence = silentSince.remove(index);
-        if (silence != null) silent.add(atNanos - silence);
+        if (silence != null) silenceDetection.add(atNanos - silence);
         Long crashed = crashedAt.get(index);
         if (crashed != null) {
-            BitSet found = foundBy.get(index);
-            if (found == null || found.get(host.index())) return;
-            if (found.isEmpty()) first.add(atNanos - crashed);
-            found.set(host.index());
-            pairs.add(atNanos - crashed);
-            lastFound.put(index, atNanos);
-        } else if (sim.hosts().get(index).isUp() && isOpen(host, sim.hosts().get(index), atNanos)) {
+            BitSet detectors = detectedBy.get(index);
+            if (detectors == null || detectors.get(host.index())) return;
+            if (detectors.isEmpty()) firstDetection.add(atNanos - crashed);
+            detectors.set(host.index());
+            pairDetection.add(atNanos - crashed);
+            lastDetectionNanos.put(index, atNanos);
+        } else if (sim.hosts().get(index).isUp() && isReachable(host, sim.hosts().get(index), atNanos)) {
             liveFailed.set(index);
-            if (afflicted.get(index)) return;
-            if (afflicted.get(host.index())) falseByUnhealthy++;
+            if (faulty.get(index)) return;
+            if (faulty.get(host.index())) falseByUnhealthy++;
             else falseByHealthy++;
         }
     }
 
-    private void rumor(Host host, Rumor rumor) {
+    private void onRumor(Host host, Rumor rumor) {
         String id = rumor.origin() + " " + rumor.id() + " "
                 + java.util.HexFormat.of().formatHex(rumor.payload());
         if (rumor.hops() == 0) sent.add(id);
-        if (!isForged() && !sent.contains(id)) breach("no-spurious-delivery", host + " heard " + id);
+        if (!isForged() && !sent.contains(id)) violation("no-spurious-delivery", host + " received " + id);
         if (!delivered.add(host.index() + " " + host.boots() + " " + id))
-            breach("no-duplicate-delivery", host + " heard " + id + " again");
+            violation("no-duplicate-delivery", host + " received " + id + " again");
     }
 }

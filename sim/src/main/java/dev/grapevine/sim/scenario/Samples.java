@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A growing set of measured values, whose quantiles are exact. */
+/** A list of measured values with exact quantiles. */
 final class Samples {
     private long[] values = new long[64];
     private int size;
@@ -25,7 +25,7 @@ final class Samples {
         return size;
     }
 
-    /** The smallest value that at least the share {@code q} of all values does not exceed; 0 when there is none. */
+    /** Returns the nearest-rank {@code q}-quantile, or 0 if there are no values. */
     long quantile(double q) {
         if (size == 0) return 0;
         if (!sorted) Arrays.sort(values, 0, size);
@@ -33,7 +33,7 @@ final class Samples {
         return values[Quantile.index(size, q)];
     }
 
-    /** All values as seconds, ascending, if they are nanoseconds. */
+    /** Returns the values converted from nanoseconds to seconds, ascending. */
     double[] seconds() {
         double[] seconds = new double[size];
         for (int i = 0; i < size; i++) seconds[i] = values[i] / 1e9;
@@ -47,7 +47,7 @@ final class Samples {
         return size == 0 ? 0 : sum / size;
     }
 
-    /** Count, median, 99 %, 99.9 % and most, in seconds if the values are nanoseconds. */
+    /** Returns the count, and the median, p99, p99.9 and maximum converted from nanoseconds to seconds. */
     Map<String, Object> inSeconds() {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("count", size);
@@ -58,7 +58,7 @@ final class Samples {
         return map;
     }
 
-    /** Mean, 99 % and most. */
+    /** Returns the mean, p99 and maximum. */
     Map<String, Object> asRate() {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("mean", Math.round(mean() * 10) / 10.0);

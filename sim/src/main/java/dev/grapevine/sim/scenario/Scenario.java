@@ -25,7 +25,7 @@ import java.util.ServiceLoader;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A scenario to run: a scenario file with every open value drawn from the seed. */
+/** A parsed scenario file, with all ranges and probabilities resolved from the seed. */
 public final class Scenario {
     /** The scenarios that ship with the simulator. */
     public static final List<String> LIBRARY = List.of(
@@ -59,33 +59,33 @@ public final class Scenario {
 
     private static final long SECOND = 1_000_000_000L;
     private static final String NATIVE = "native";
-    private static final List<String> OURS_ONLY = List.of("move", "gossip");
+    private static final List<String> NATIVE_ONLY_FAULTS = List.of("move", "gossip");
 
     final String name;
     final long seed;
     final int nodes;
     final int clusters;
-    /** How many members a newcomer gets to join. */
+    /** The number of seed nodes that a joining node is given. */
     final int seeds;
 
-    /** Whether newcomers join through one name that stands for all hosts, instead of through addresses. */
-    final boolean named;
+    /** Whether nodes join through a DNS name that resolves to all hosts, instead of through addresses. */
+    final boolean joinByName;
 
-    final boolean sealed;
+    final boolean encrypted;
 
-    /** The protocol of the nodes; null for our own. */
+    /** The protocol of the nodes; null for the native one. */
     final @Nullable Protocol protocol;
 
     final MembershipSettings settings;
     final RumorSettings rumors;
-    final ProtocolSettings parts;
-    /** Share of the writes whose author waits until all nodes have them. */
-    final double awaits;
+    final ProtocolSettings protocolSettings;
+    /** Fraction of writes that wait for replication to all nodes. */
+    final double awaitFraction;
 
     /** How long members keep the messages of topics. */
     final int retentionMillis;
 
-    final long startOverNanos;
+    final long rampUpNanos;
     final long durationNanos;
     final Link link;
     final long bytesPerSecond;
@@ -98,11 +98,11 @@ public final class Scenario {
         ConfigSection root = new ConfigSection(config.root(), "", seed);
         this.seed = seed;
         name = root.text("name", source);
-        nodes = root.whole("nodes", 10, 1, 100_000);
-        clusters = root.whole("clusters", 1, 1, nodes);
-        seeds = root.whole("seeds", 1, 1, 100);
-        named = root.has("join-by-name") && root.happens("join-by-name");
-        sealed = root.has("encrypted") && root.happens("encrypted");
+        nodes = root.integer("nodes", 10, 1, 100_000);
+        clusters = root.integer("clusters", 1, 1, nodes);
+        seeds = root.integer("seeds", 1, 1, 100);
+        joinByName = root.has("join-by-name") && root.sampleChance("join-by-name");
+        encrypted = root.has("encrypted") && root.sampleChance("encrypted");
         protocol = protocol(root);
         settings = SettingsParser.membership(
                 root.section("settings"),
@@ -111,17 +111,17 @@ public final class Scenario {
                                 .toUpperCase(Locale.ROOT))));
         rumors = SettingsParser.rumors(root.section("rumors"), settings);
         ConfigSection state = root.section("state");
-        parts = SettingsParser.parts(state);
-        awaits = state.number("await-fraction", 0, 0, 1);
-        state.finish();
+        protocolSettings = SettingsParser.protocolSettings(state);
+        awaitFraction = state.number("await-fraction", 0, 0, 1);
+        state.rejectUnknownKeys();
         retentionMillis = (int) (root.nanos("retention", 600 * SECOND) / 1_000_000);
-        startOverNanos = root.nanos("ramp-up", 0);
+        rampUpNanos = root.nanos("ramp-up", 0);
         durationNanos = root.nanos("duration", 60 * SECOND);
-        if (durationNanos == 0) throw root.wrong("duration is 0");
+        if (durationNanos == 0) throw root.error("duration must be positive");
         ConfigSection network = root.section("network");
         bytesPerSecond = (long) network.number("bytes-per-second", 0, 0, 1e12);
         link = readLink(network, seed);
-        List<Integer> without = root.wholes("without");
+        List<Integer> without = root.integers("without");
         List<ConfigSection> sections = root.sections("faults");
         listedFaults = sections.size();
         for (int i = 0; i < sections.size(); i++) {
@@ -129,38 +129,38 @@ public final class Scenario {
             if (without.contains(i) || fault == null) continue;
             if (fault.atNanos() >= durationNanos)
                 throw sections.get(i)
-                        .wrong("it would begin after the end of the run, at " + durationNanos / SECOND + " s");
-            if (protocol != null && OURS_ONLY.contains(fault.kind()))
-                throw sections.get(i).wrong(protocol.name() + " has no way to " + fault.kind());
+                        .error("'at' must be before the end of the run (" + durationNanos / SECOND + " s)");
+            if (protocol != null && NATIVE_ONLY_FAULTS.contains(fault.kind()))
+                throw sections.get(i).error(protocol.name() + " does not support the fault " + fault.kind());
             faults.add(fault);
         }
         for (ConfigSection section : root.sections("writes")) {
-            Workload writing = Workload.read(section, nodes); // null if the seed leaves it out
-            if (writing == null) continue;
-            if (writing.atNanos() >= durationNanos) throw section.wrong("it would begin after the end of the run");
-            writes.add(writing);
+            Workload workload = Workload.read(section, nodes); // null if the seed leaves it out
+            if (workload == null) continue;
+            if (workload.atNanos() >= durationNanos) throw section.error("'at' must be before the end of the run");
+            writes.add(workload);
         }
         if (clusters > 1 && !writes.isEmpty())
-            throw root.wrong("writes are for one cluster, and there are " + clusters);
+            throw root.error("writes require clusters = 1, not " + clusters);
         expect = Expectations.read(root.section("expect"));
         root.text("about", "");
         root.has("let"); // values that the rest of the file refers to, as ${let.name}
-        root.finish();
+        root.rejectUnknownKeys();
     }
 
     /**
      * Reads a scenario.
      *
-     * @param source the name of one in {@link #LIBRARY}, or a file
-     * @param seed for the values that the file leaves open
-     * @param settings {@code key -> value} that override the file, in HOCON
-     * @throws ScenarioException if there is no such scenario or it is wrong; one line with the place
+     * @param source a name from {@link #LIBRARY}, or a file
+     * @param seed resolves ranges and probabilities
+     * @param settings overrides, as HOCON keys and values
+     * @throws ScenarioException if the scenario does not exist or is invalid
      */
     public static Scenario read(String source, long seed, Map<String, String> settings) {
         return read(source, text(source), seed, settings);
     }
 
-    /** The same for a scenario whose {@link #text} was read before, perhaps on another machine. */
+    /** Parses a scenario whose {@link #text} has already been loaded, possibly on another host. */
     public static Scenario read(String source, String text, long seed, Map<String, String> settings) {
         try {
             return new Scenario(source, parse(source, text, settings), seed);
@@ -181,46 +181,46 @@ public final class Scenario {
         names.addAll(others.keySet());
         String chosen = root.choice("protocol", names, NATIVE);
         if (chosen.equals(NATIVE)) return null;
-        for (String ours : List.of("settings", "profile", "rumors", "state", "writes"))
-            if (root.has(ours)) throw root.wrong(ours + " is for our own protocol, and this is " + chosen);
+        for (String key : List.of("settings", "profile", "rumors", "state", "writes"))
+            if (root.has(key)) throw root.error(key + " applies only to the native protocol, not to " + chosen);
         return others.get(chosen);
     }
 
-    /** How many faults the scenario lists, also those that the seed leaves out. */
+    /** Returns the number of faults in the file, including those left out for this seed. */
     int listedFaults() {
         return listedFaults;
     }
 
-    /** How many hosts there are at the start. */
+    /** Returns how many hosts there are at the start. */
     public int nodes() {
         return nodes;
     }
 
-    /** Time between two gossip rounds of a node, nanoseconds. */
+    /** Returns the gossip interval in nanoseconds. */
     public long gossipNanos() {
         return settings.gossipIntervalNanos();
     }
 
-    /** Receivers of each such round. */
+    /** Returns the gossip fanout. */
     public int gossipFanout() {
         return settings.gossipFanout();
     }
 
-    /** The length of the run, nanoseconds of virtual time. */
+    /** Returns the length of the run, nanoseconds of virtual time. */
     public long durationNanos() {
         return durationNanos;
     }
 
     private static Config parse(String source, String text, Map<String, String> settings) {
-        ConfigParseOptions whole = ConfigParseOptions.defaults().setOriginDescription(source);
-        Config file = ConfigFactory.parseString(text, whole);
+        ConfigParseOptions options = ConfigParseOptions.defaults().setOriginDescription(source);
+        Config file = ConfigFactory.parseString(text, options);
         Config config = ConfigFactory.empty();
         for (Map.Entry<String, String> setting : settings.entrySet()) {
             if (setting.getKey().startsWith("let.") && !file.hasPathOrNull(setting.getKey()))
-                throw new ScenarioException(source + ": it has no value " + setting.getKey());
+                throw new ScenarioException(source + ": undefined variable " + setting.getKey());
             ConfigParseOptions origin = ConfigParseOptions.defaults().setOriginDescription("--set " + setting.getKey());
-            Config one = ConfigFactory.parseString(setting.getKey() + " = " + setting.getValue(), origin);
-            config = one.withFallback(config);
+            Config override = ConfigFactory.parseString(setting.getKey() + " = " + setting.getValue(), origin);
+            config = override.withFallback(config);
         }
         // Substitutions see only the scenario itself: the environment would make runs differ between machines.
         return config.withFallback(file).resolve(ConfigResolveOptions.defaults().setUseSystemEnvironment(false));
@@ -232,7 +232,7 @@ public final class Scenario {
     }
 
     /**
-     * The text of a scenario of the {@link #LIBRARY} or of a file.
+     * Returns the text of a scenario of the {@link #LIBRARY} or of a file.
      *
      * @throws ScenarioException if there is no such scenario
      */
@@ -271,7 +271,7 @@ public final class Scenario {
                 new Latency.Distance(latency.nanos("base", 200_000), latency.nanos("side", 50_000_000), seed);
             default -> uniform(latency);
         };
-        latency.finish();
+        latency.rejectUnknownKeys();
         ConfigSection burst = network.section("burst");
         Loss loss = network.has("burst")
                 ? new Loss.Bursty(
@@ -280,7 +280,7 @@ public final class Scenario {
                         burst.number("loss-good", 0, 0, 1),
                         burst.number("loss-bad", 0.5, 0, 1))
                 : new Loss.Independent(network.number("loss", 0, 0, 1));
-        burst.finish();
+        burst.rejectUnknownKeys();
         Link link = Link.LAN
                 .latency(model)
                 .jitter(network.nanos("jitter", 0))
@@ -288,15 +288,15 @@ public final class Scenario {
                 .duplicate(network.number("duplicate", 0, 0, 1))
                 .reorder(network.number("reorder", 0, 0, 1), network.nanos("reorder-by", 10_000_000))
                 .corrupt(network.number("corrupt", 0, 0, 1))
-                .mtu(network.whole("mtu", 65_507, 64, 65_507));
-        network.finish();
+                .mtu(network.integer("mtu", 65_507, 64, 65_507));
+        network.rejectUnknownKeys();
         return link;
     }
 
     private static Latency uniform(ConfigSection latency) {
-        long least = latency.nanos("min", 200_000);
-        long most = latency.nanos("max", Math.max(least, 600_000));
-        if (most < least) throw latency.wrong("least is above most");
-        return new Latency.Uniform(least, most);
+        long min = latency.nanos("min", 200_000);
+        long max = latency.nanos("max", Math.max(min, 600_000));
+        if (max < min) throw latency.error("min must not exceed max");
+        return new Latency.Uniform(min, max);
     }
 }

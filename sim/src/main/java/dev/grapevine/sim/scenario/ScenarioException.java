@@ -1,6 +1,6 @@
 package dev.grapevine.sim.scenario;
 
-/** A scenario cannot be run as written. The message is one line that begins with the place, {@code file:line: }. */
+/** Thrown for an invalid scenario. The message is a single line that starts with {@code file:line: }. */
 public final class ScenarioException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 

@@ -5,16 +5,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a run.
+ * The result of a scenario run.
  *
- * @param scenario its name
- * @param seed of the run
- * @param nodes at the start
- * @param simulatedNanos virtual time that passed
- * @param events taken from the agenda
- * @param hash over everything that happened, the same for the same seed
- * @param metrics the measurements, by name; numbers, maps of numbers, and null for what never happened
- * @param violations the broken rules
+ * @param scenario the scenario's name
+ * @param seed the seed
+ * @param nodes the initial number of nodes
+ * @param simulatedNanos elapsed virtual time
+ * @param events the number of events processed
+ * @param hash the trace hash, equal for equal seeds
+ * @param metrics measurements by name: numbers, maps of numbers, or null if the event never occurred
+ * @param violations the violated invariants and expectations
  */
 public record ScenarioResult(
         String scenario,
@@ -25,7 +25,7 @@ public record ScenarioResult(
         long hash,
         Map<String, @Nullable Object> metrics,
         List<Violation> violations) {
-    /** Whether every rule held. */
+    /** Returns whether there were no violations. */
     public boolean passed() {
         return violations.isEmpty();
     }

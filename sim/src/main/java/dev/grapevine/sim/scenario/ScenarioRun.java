@@ -17,90 +17,90 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a scenario, step by step, so that callers can show progress and stop early. */
+/** One run of a scenario. It can be advanced in steps, so that callers can show progress and stop early. */
 public final class ScenarioRun {
     private static final long SECOND = 1_000_000_000L;
-    /** How often to check whether all views are equal. */
-    private static final long LOOK_NANOS = SECOND / 20;
+    /** Interval of the convergence check. */
+    private static final long CONVERGENCE_CHECK_NANOS = SECOND / 20;
 
-    private static final long NAME_NANOS = 20 * SECOND;
-    private static final String NAME = "cluster.sim:7946";
-    /** After this time without new nodes, all have exchanged their lists of members. */
-    private static final long SETTLES_NANOS = 5 * SECOND;
+    private static final long DNS_REFRESH_NANOS = 20 * SECOND;
+    private static final String SEED_NAME = "cluster.sim:7946";
+    /** Time after the last node has started by which the initial member list exchanges are over. */
+    private static final long SETTLE_NANOS = 5 * SECOND;
 
     private static final int MAX_SAMPLES = 10_000;
-    private static final int RECORDED = 2_000;
+    private static final int CAPTURED_PACKETS = 2_000;
 
     private final Scenario scenario;
     private final Simulation sim;
     private final NodeFactory factory;
-    private final RunMetrics measures;
+    private final RunMetrics runMetrics;
     private final FaultInjector faults;
     private final StateMetrics state;
     private final DeliveryChecker deliveries;
     private final DailyUsage days;
-    private final @Nullable PacketCapture tap;
-    private long quietBytes;
+    private final @Nullable PacketCapture capture;
+    private long bytesBeforeLastMinute;
     private long settledBytes;
     private long joinedAtNanos = -1;
     private long convergedAtNanos = -1;
     private long lastStartNanos;
     private long lastFaultNanos;
     private long lastWriteNanos;
-    private long sameStateAtNanos = -1;
+    private long stateConvergedAtNanos = -1;
     private double seedShare = -1;
 
-    /** Prepares a run; nothing happens yet. */
+    /** Sets up a run without starting it. */
     public ScenarioRun(Scenario scenario) {
         this.scenario = scenario;
         sim = Simulation.of(scenario.seed);
         factory = new NodeFactory(
                 scenario.settings,
                 scenario.rumors,
-                scenario.parts,
+                scenario.protocolSettings,
                 scenario.clusters,
                 scenario.protocol,
-                scenario.sealed);
-        measures = new RunMetrics(sim, factory, scenario.expect);
-        sim.observe(measures);
+                scenario.encrypted);
+        runMetrics = new RunMetrics(sim, factory, scenario.expect);
+        sim.observe(runMetrics);
         sim.network().link(scenario.link);
-        deliveries = new DeliveryChecker(sim, factory, scenario.retentionMillis, measures::breach);
+        deliveries = new DeliveryChecker(sim, factory, scenario.retentionMillis, runMetrics::violation);
         sim.observe(deliveries);
         days = new DailyUsage(sim);
-        tap = scenario.faults.stream()
+        capture = scenario.faults.stream()
                         .anyMatch(fault -> List.of("replay", "extreme-values").contains(fault.kind()))
-                ? PacketCapture.on(sim, RECORDED)
+                ? PacketCapture.on(sim, CAPTURED_PACKETS)
                 : null;
-        if (scenario.named) every(NAME_NANOS, this::rename);
-        lastStartNanos = scenario.startOverNanos;
-        for (int i = 0; i < scenario.nodes; i++) addNode(i * scenario.startOverNanos / scenario.nodes);
-        rename();
-        faults = new FaultInjector(this, sim, measures);
+        if (scenario.joinByName) every(DNS_REFRESH_NANOS, this::refreshDns);
+        lastStartNanos = scenario.rampUpNanos;
+        for (int i = 0; i < scenario.nodes; i++) addNode(i * scenario.rampUpNanos / scenario.nodes);
+        refreshDns();
+        faults = new FaultInjector(this, sim, runMetrics);
         for (int i = 0; i < scenario.faults.size(); i++) {
             Fault fault = scenario.faults.get(i);
-            faults.arrange(fault, i);
+            faults.schedule(fault, i);
             lastFaultNanos = Math.max(lastFaultNanos, fault.endsNanos());
             if (fault.kind().equals("join")) lastStartNanos = Math.max(lastStartNanos, fault.endsNanos());
         }
-        sim.at(lastStartNanos + SETTLES_NANOS, () -> settledBytes = bytesSent());
-        state = new StateMetrics(sim, measures::breach, measures::forgedNanos);
-        if (!scenario.writes.isEmpty()) arrangeWrites(Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES));
+        sim.at(lastStartNanos + SETTLE_NANOS, () -> settledBytes = bytesSent());
+        state = new StateMetrics(sim, runMetrics::violation, runMetrics::forgedNanos);
+        if (!scenario.writes.isEmpty()) scheduleWrites(Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES));
         // Long runs need fewer samples.
         long sampleNanos = Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES);
-        every(sampleNanos, () -> measures.sample(sampleNanos));
+        every(sampleNanos, () -> runMetrics.sample(sampleNanos));
         every(sampleNanos, () -> deliveries.sample(sampleNanos));
-        every(Math.max(LOOK_NANOS, sampleNanos / 20), this::look);
+        every(Math.max(CONVERGENCE_CHECK_NANOS, sampleNanos / 20), this::checkConvergence);
         every(DailyUsage.DAY_NANOS, days::sample);
         if (scenario.durationNanos > 60 * SECOND)
-            sim.at(scenario.durationNanos - 60 * SECOND, () -> quietBytes = bytesSent());
-        if (scenario.expect.has("failed-at-most")) every(SECOND, measures::lookForWronglyFailed);
+            sim.at(scenario.durationNanos - 60 * SECOND, () -> bytesBeforeLastMinute = bytesSent());
+        if (scenario.expect.has("failed-at-most")) every(SECOND, runMetrics::checkStaleFailures);
     }
 
-    /** Points the cluster's name to its running hosts, with some delay. */
-    private void rename() {
+    /** Updates the cluster's DNS record to the running hosts. Runs periodically, so the record can be stale. */
+    private void refreshDns() {
         sim.network()
                 .setDnsRecord(
-                        NAME.substring(0, NAME.indexOf(':')),
+                        SEED_NAME.substring(0, SEED_NAME.indexOf(':')),
                         sim.hosts().stream()
                                 .filter(host -> !factory.isClone(host) && (host.isUp() || sim.nowNanos() == 0))
                                 .map(Host::address)
@@ -113,12 +113,12 @@ public final class ScenarioRun {
                 .sum();
     }
 
-    private void arrangeWrites(long sampleNanos) {
+    private void scheduleWrites(long sampleNanos) {
         sim.observe(state);
         every(sampleNanos, () -> state.sample(sampleNanos));
-        WorkloadRunner writers = new WorkloadRunner(sim, state, scenario.awaits);
+        WorkloadRunner runner = new WorkloadRunner(sim, state, scenario.awaitFraction);
         for (int i = 0; i < scenario.writes.size(); i++) {
-            writers.arrange(scenario.writes.get(i), i);
+            runner.schedule(scenario.writes.get(i), i);
             lastWriteNanos = Math.max(lastWriteNanos, scenario.writes.get(i).endsNanos());
         }
     }
@@ -130,15 +130,15 @@ public final class ScenarioRun {
 
     /** Collects data for a report from now on. This does not change the run. */
     public Timeline timeline() {
-        Timeline chronicle = new Timeline(sim);
-        sim.observe(chronicle);
-        measures.chronicle(chronicle);
-        return chronicle;
+        Timeline timeline = new Timeline(sim);
+        sim.observe(timeline);
+        runMetrics.setTimeline(timeline);
+        return timeline;
     }
 
-    /** Seconds from a crash to its detection, for every pair of a crashed and a living host, ascending. */
+    /** Returns the detection time in seconds for every pair of a crashed and a live host, ascending. */
     public double[] detectionSeconds() {
-        return measures.pairs.seconds();
+        return runMetrics.pairDetection.seconds();
     }
 
     Simulation simulation() {
@@ -149,69 +149,69 @@ public final class ScenarioRun {
         return factory;
     }
 
-    /** Records datagrams; null if no fault needs that. */
+    /** Returns the packet capture, or null if no fault needs one. */
     @Nullable
-    PacketCapture tap() {
-        return tap;
+    PacketCapture capture() {
+        return capture;
     }
 
-    boolean isSealed() {
-        return scenario.sealed;
+    boolean isEncrypted() {
+        return scenario.encrypted;
     }
 
-    RunMetrics measures() {
-        return measures;
+    RunMetrics runMetrics() {
+        return runMetrics;
     }
 
-    /** The scenario of this run. */
+    /** Returns the scenario of this run. */
     public Scenario scenario() {
         return scenario;
     }
 
-    /** Virtual time so far, nanoseconds. */
+    /** Returns the virtual time in nanoseconds. */
     public long nowNanos() {
         return sim.nowNanos();
     }
 
-    /** Events so far. */
+    /** Returns the number of events processed. */
     public long events() {
         return sim.events();
     }
 
-    /** Runs until a moment of virtual time, but not beyond the end; false when the end is reached. */
+    /** Runs until the given virtual time or the end of the scenario. Returns false at the end. */
     public boolean runUntilNanos(long untilNanos) {
         sim.runUntilNanos(Math.min(untilNanos, scenario.durationNanos));
         return sim.nowNanos() < scenario.durationNanos;
     }
 
-    /** Runs to the end and checks the rules. */
+    /** Runs to the end and returns the result. */
     public ScenarioResult run() {
         runUntilNanos(scenario.durationNanos);
         return finish();
     }
 
-    /** Checks the rules for the part that was run. The final rules apply only if the end was reached. */
+    /** Returns the result so far. End-of-run expectations are checked only if the end was reached. */
     public ScenarioResult finish() {
-        measures.finish();
+        runMetrics.finish();
         state.finish();
-        if (sim.nowNanos() >= scenario.durationNanos) judge();
+        if (sim.nowNanos() >= scenario.durationNanos) checkExpectations();
         Map<String, @Nullable Object> metrics = new LinkedHashMap<>();
-        metrics.put("detectionFirstSeconds", measures.first.inSeconds());
-        metrics.put("detectionPairsSeconds", measures.pairs.inSeconds());
-        metrics.put("detectionAllSeconds", measures.all.inSeconds());
-        metrics.put("undetectedPairs", measures.missing());
-        metrics.put("silentFirstSeconds", measures.silent.inSeconds());
-        metrics.put("falsePositivesByHealthy", measures.falseByHealthy);
-        metrics.put("falsePositivesByUnhealthy", measures.falseByUnhealthy);
-        metrics.put("liveMembersFailed", measures.liveFailed.cardinality());
-        metrics.put("bytesPerNodePerSecond", measures.bytesPerSecond.asRate());
-        metrics.put("bytesReceivedPerNodePerSecond", measures.receivedPerSecond.asRate());
-        metrics.put("packetsPerNodePerSecond", measures.packetsPerSecond.asRate());
-        metrics.put("largestPacketBytes", measures.largestPacketBytes);
-        metrics.put("distinctSizesSeen", measures.sizesSeen.cardinality());
+        metrics.put("detectionFirstSeconds", runMetrics.firstDetection.inSeconds());
+        metrics.put("detectionPairsSeconds", runMetrics.pairDetection.inSeconds());
+        metrics.put("detectionAllSeconds", runMetrics.fullDetection.inSeconds());
+        metrics.put("undetectedPairs", runMetrics.undetected());
+        metrics.put("silentFirstSeconds", runMetrics.silenceDetection.inSeconds());
+        metrics.put("falsePositivesByHealthy", runMetrics.falseByHealthy);
+        metrics.put("falsePositivesByUnhealthy", runMetrics.falseByUnhealthy);
+        metrics.put("liveMembersFailed", runMetrics.liveFailed.cardinality());
+        metrics.put("bytesPerNodePerSecond", runMetrics.bytesPerSecond.asRate());
+        metrics.put("bytesReceivedPerNodePerSecond", runMetrics.receivedPerSecond.asRate());
+        metrics.put("packetsPerNodePerSecond", runMetrics.packetsPerSecond.asRate());
+        metrics.put("largestPacketBytes", runMetrics.largestPacketBytes);
+        metrics.put("distinctSizesSeen", runMetrics.sizesSeen.cardinality());
         metrics.put("joinedSeconds", joinedAtNanos < 0 ? null : (joinedAtNanos - lastStartNanos) / 1e9);
         metrics.put("convergedSeconds", convergedAtNanos < 0 ? null : (convergedAtNanos - lastFaultNanos) / 1e9);
-        double settledSeconds = (sim.nowNanos() - lastStartNanos - SETTLES_NANOS) / 1e9;
+        double settledSeconds = (sim.nowNanos() - lastStartNanos - SETTLE_NANOS) / 1e9;
         metrics.put(
                 "settledBytesPerNodePerSecond",
                 settledSeconds <= 0
@@ -220,11 +220,11 @@ public final class ScenarioRun {
         metrics.put("seedShare", seedShare < 0 ? null : seedShare);
         if (days.growth() > 0) metrics.put("days", days.rows());
         Map<String, Object> events = new LinkedHashMap<>();
-        measures.events().forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
+        runMetrics.events().forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
         metrics.put("memberEvents", events);
         if (!scenario.writes.isEmpty()) {
             metrics.putAll(state.metrics());
-            metrics.put("stateConvergedSeconds", sameStateAtNanos < 0 ? null : sinceQuiet(sameStateAtNanos) / 1e9);
+            metrics.put("stateConvergedSeconds", stateConvergedAtNanos < 0 ? null : sinceQuiet(stateConvergedAtNanos) / 1e9);
         }
         return new ScenarioResult(
                 scenario.name,
@@ -234,7 +234,7 @@ public final class ScenarioRun {
                 sim.events(),
                 sim.traceHash(),
                 metrics,
-                List.copyOf(measures.breaches));
+                List.copyOf(runMetrics.violations));
     }
 
     /** Adds a node that starts after {@code delayNanos} and joins through the first members. */
@@ -247,41 +247,41 @@ public final class ScenarioRun {
     }
 
     /**
-     * Gives a machine that has just started the state from its disk, and the members to join: the first ones of its
-     * cluster that have not left, as an operator would list them.
+     * Restores a newly started machine's state and has it join. Its seeds are the first hosts of its cluster that have
+     * not left, as an operator would list them.
      */
     void join(Host host) {
-        if (scenario.parts.persistState() && host.boots() > 1)
+        if (scenario.protocolSettings.persistState() && host.boots() > 1)
             sim.command(host, PersistedState.restore(sim.backup(host)));
-        if (scenario.named) {
-            sim.command(host, new MemberCommand.Join(List.of(NAME)));
+        if (scenario.joinByName) {
+            sim.command(host, new MemberCommand.Join(List.of(SEED_NAME)));
             return;
         }
         int first = factory.clusterOf(host.index());
         // The first host has no member to join when it starts. After a restart it joins the next ones.
         if (host.index() == first && host.boots() <= 1) return;
-        List<Host> asked = new ArrayList<>();
-        for (int i = first; i < sim.hosts().size() && asked.size() < scenario.seeds; i += scenario.clusters)
+        List<Host> seeds = new ArrayList<>();
+        for (int i = first; i < sim.hosts().size() && seeds.size() < scenario.seeds; i += scenario.clusters)
             if (i != host.index() && !hasLeft(sim.hosts().get(i)))
-                asked.add(sim.hosts().get(i));
-        join(host, asked.isEmpty() ? List.of(sim.hosts().get(first)) : asked);
+                seeds.add(sim.hosts().get(i));
+        join(host, seeds.isEmpty() ? List.of(sim.hosts().get(first)) : seeds);
     }
 
     static boolean hasLeft(Host host) {
-        MembershipView node = NodeFactory.beliefs(host);
+        MembershipView node = NodeFactory.view(host);
         return node != null && node.isLeaving();
     }
 
-    /** Makes a host join a host of another cluster, by mistake. */
-    void joinStrangers(Host host) {
+    /** Makes a host join through a seed of another cluster, as after a misconfiguration. */
+    void joinWrongCluster(Host host) {
         join(host, List.of(sim.hosts().get((host.index() + 1) % sim.hosts().size())));
     }
 
-    private void join(Host host, List<Host> asked) {
+    private void join(Host host, List<Host> seeds) {
         sim.command(
                 host,
                 new MemberCommand.Join(
-                        asked.stream().map(each -> each.address().toString()).toList()));
+                        seeds.stream().map(seed -> seed.address().toString()).toList()));
     }
 
     private void every(long nanos, Runnable action) {
@@ -291,12 +291,12 @@ public final class ScenarioRun {
         });
     }
 
-    private void look() {
+    private void checkConvergence() {
         long now = sim.nowNanos();
-        if (sameStateAtNanos < 0
+        if (stateConvergedAtNanos < 0
                 && !scenario.writes.isEmpty()
                 && sinceQuiet(now) > 0
-                && state.isSame(ScenarioRun::isMember)) sameStateAtNanos = now;
+                && state.isConverged(ScenarioRun::isMember)) stateConvergedAtNanos = now;
         boolean joining = joinedAtNanos < 0 && now >= lastStartNanos;
         boolean healing = now > lastFaultNanos && convergedAtNanos < 0;
         if (!joining && !healing || !viewsAreEqual()) return;
@@ -311,110 +311,110 @@ public final class ScenarioRun {
         if (healing) convergedAtNanos = now;
     }
 
-    /** Whether every running node sees exactly the running nodes of its cluster alive. */
+    /** Returns whether every running node sees exactly the running nodes of its cluster alive. */
     private boolean viewsAreEqual() {
         int[] running = new int[scenario.clusters];
         for (Host host : sim.hosts()) if (isMember(host)) running[factory.clusterOf(host.index())]++;
         int[] digest = new int[scenario.clusters];
-        boolean[] any = new boolean[scenario.clusters];
-        boolean some = false;
+        boolean[] hasDigest = new boolean[scenario.clusters];
+        boolean anyMember = false;
         for (Host host : sim.hosts()) {
-            MembershipView node = NodeFactory.beliefs(host);
+            MembershipView node = NodeFactory.view(host);
             if (node == null || !isMember(host)) continue;
             int cluster = factory.clusterOf(host.index());
             if (node.liveMembers() != running[cluster]) return false;
-            if (any[cluster] && node.digest() != digest[cluster]) return false;
+            if (hasDigest[cluster] && node.digest() != digest[cluster]) return false;
             digest[cluster] = node.digest();
-            any[cluster] = true;
-            some = true;
+            hasDigest[cluster] = true;
+            anyMember = true;
         }
-        return some;
+        return anyMember;
     }
 
-    /** Time since the last write and the end of the last fault, nanoseconds. */
+    /** Returns the nanoseconds since the last write or the end of the last fault, whichever is later. */
     private long sinceQuiet(long nanos) {
         return nanos - Math.max(lastWriteNanos, lastFaultNanos);
     }
 
     private static boolean isMember(Host host) {
-        MembershipView node = NodeFactory.beliefs(host);
+        MembershipView node = NodeFactory.view(host);
         return host.isUp() && node != null && !node.isLeaving();
     }
 
-    private void judge() {
+    private void checkExpectations() {
         Expectations expect = scenario.expect;
-        within("joined-within", joinedAtNanos < 0 ? -1 : joinedAtNanos - lastStartNanos);
-        within("converged-within", convergedAtNanos < 0 ? -1 : convergedAtNanos - lastFaultNanos);
+        expectWithin("joined-within", joinedAtNanos < 0 ? -1 : joinedAtNanos - lastStartNanos);
+        expectWithin("converged-within", convergedAtNanos < 0 ? -1 : convergedAtNanos - lastFaultNanos);
         if (!scenario.writes.isEmpty()) {
-            // A stranger may have written anything.
-            if (!measures.isForged())
-                within("state-converged-within", sameStateAtNanos < 0 ? -1 : sinceQuiet(sameStateAtNanos));
-            within("state-stale-at-most", state.mostStaleNanos());
+            // Forged packets may have written arbitrary state.
+            if (!runMetrics.isForged())
+                expectWithin("state-converged-within", stateConvergedAtNanos < 0 ? -1 : sinceQuiet(stateConvergedAtNanos));
+            expectWithin("state-stale-at-most", state.maxStalenessNanos());
         }
-        deliveries.judge();
+        deliveries.checkCompleteness();
         long up = sim.hosts().stream().filter(Host::isUp).count();
-        atMost("idle-bytes", (bytesSent() - quietBytes) / 60.0 / Math.max(1, up));
-        atMost("growth", days.growth());
-        if (expect.has("memory-ratio")) memory(expect.limit("memory-ratio"));
-        if (measures.hasCrashes()) {
-            boolean found = measures.missing() == 0;
-            within("detect-median", found ? measures.pairs.quantile(0.5) : -1);
-            within("detect-p999", found ? measures.pairs.quantile(0.999) : -1);
+        expectAtMost("idle-bytes", (bytesSent() - bytesBeforeLastMinute) / 60.0 / Math.max(1, up));
+        expectAtMost("growth", days.growth());
+        if (expect.has("memory-ratio")) checkMemoryRatio(expect.limit("memory-ratio"));
+        if (runMetrics.hasCrashes()) {
+            boolean allDetected = runMetrics.undetected() == 0;
+            expectWithin("detect-median", allDetected ? runMetrics.pairDetection.quantile(0.5) : -1);
+            expectWithin("detect-p999", allDetected ? runMetrics.pairDetection.quantile(0.999) : -1);
         }
-        atMost("false-positives-by-healthy", measures.falseByHealthy);
-        atMost("false-positives", measures.falseByHealthy + measures.falseByUnhealthy);
-        atMost("seed-share", seedShare);
-        if (expect.exactlyFaulty()) exactlyFaulty();
+        expectAtMost("false-positives-by-healthy", runMetrics.falseByHealthy);
+        expectAtMost("false-positives", runMetrics.falseByHealthy + runMetrics.falseByUnhealthy);
+        expectAtMost("seed-share", seedShare);
+        if (expect.exactlyFaulty()) checkExactlyFaulty();
     }
 
-    private void memory(double ratio) {
-        Host least = null;
-        Host most = null;
+    private void checkMemoryRatio(double ratio) {
+        Host smallest = null;
+        Host largest = null;
         for (Host host : sim.hosts()) {
             if (!host.isUp() || hasLeft(host)) continue;
-            if (least == null || Footprint.of(host.machine()) < Footprint.of(least.machine())) least = host;
-            if (most == null || Footprint.of(host.machine()) > Footprint.of(most.machine())) most = host;
+            if (smallest == null || Footprint.of(host.machine()) < Footprint.of(smallest.machine())) smallest = host;
+            if (largest == null || Footprint.of(host.machine()) > Footprint.of(largest.machine())) largest = host;
         }
-        if (least == null || most == null) return;
-        Map<String, Long> small = Footprint.byClass(least.machine());
-        Map<String, Long> large = Footprint.byClass(most.machine());
-        long all = Footprint.of(most.machine());
-        if (all <= ratio * Footprint.of(least.machine())) return;
-        String where = large.entrySet().stream()
+        if (smallest == null || largest == null) return;
+        Map<String, Long> small = Footprint.byClass(smallest.machine());
+        Map<String, Long> large = Footprint.byClass(largest.machine());
+        long largestBytes = Footprint.of(largest.machine());
+        if (largestBytes <= ratio * Footprint.of(smallest.machine())) return;
+        String breakdown = large.entrySet().stream()
                 .sorted(Comparator.comparingLong(
                         (Map.Entry<String, Long> entry) -> small.getOrDefault(entry.getKey(), 0L) - entry.getValue()))
                 .limit(4)
                 .map(entry -> entry.getKey() + " " + entry.getValue() + " instead of "
                         + small.getOrDefault(entry.getKey(), 0L))
                 .collect(Collectors.joining(", "));
-        measures.breach(
+        runMetrics.violation(
                 "memory-ratio",
-                most + " takes " + all + " bytes, " + least + " " + Footprint.of(least.machine()) + ": " + where);
+                largest + " uses " + largestBytes + " bytes, " + smallest + " " + Footprint.of(smallest.machine()) + ": " + breakdown);
     }
 
-    /** @param nanos the time it took; -1 if it did not happen */
-    private void within(String rule, long nanos) {
-        double limit = scenario.expect.limit(rule);
+    /** @param nanos the measured duration; -1 if the event did not occur */
+    private void expectWithin(String name, long nanos) {
+        double limit = scenario.expect.limit(name);
         if (limit == Double.POSITIVE_INFINITY || nanos >= 0 && nanos <= limit) return;
-        String seen = nanos < 0 ? "not by the end" : "%.3f s".formatted(nanos / 1e9);
-        measures.breach(rule, seen + ", asked were %.3f s".formatted(limit / 1e9));
+        String observed = nanos < 0 ? "not reached by the end of the run" : "%.3f s".formatted(nanos / 1e9);
+        runMetrics.violation(name, observed + ", expected at most %.3f s".formatted(limit / 1e9));
     }
 
-    private void atMost(String rule, double value) {
-        double limit = scenario.expect.limit(rule);
-        if (value > limit) measures.breach(rule, value + ", asked was at most " + limit);
+    private void expectAtMost(String name, double value) {
+        double limit = scenario.expect.limit(name);
+        if (value > limit) runMetrics.violation(name, value + ", expected at most " + limit);
     }
 
-    private void exactlyFaulty() {
+    private void checkExactlyFaulty() {
         for (Host host : sim.hosts()) {
-            MembershipView node = NodeFactory.beliefs(host);
-            if (node == null || measures.afflicted.get(host.index())) continue;
+            MembershipView node = NodeFactory.view(host);
+            if (node == null || runMetrics.faulty.get(host.index())) continue;
             for (Member member : node.members()) {
-                boolean faulty = measures.afflicted.get(NodeFactory.host(member.name()));
+                boolean faulty = runMetrics.faulty.get(NodeFactory.host(member.name()));
                 if (faulty == (member.status() == Status.FAILED || member.status() == Status.LEFT)) continue;
-                measures.breach(
+                runMetrics.violation(
                         "exactly-faulty",
-                        host + " holds " + member + (faulty ? ", which is faulty" : ", which is well"));
+                        host + " sees " + member + (faulty ? ", which is faulty" : ", which is healthy"));
                 return;
             }
         }

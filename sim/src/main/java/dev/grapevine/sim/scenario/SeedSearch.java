@@ -13,177 +13,177 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Looks for a seed that breaks a rule, and shrinks that run. */
+/** Searches for a seed that violates an invariant, and shrinks the failing run as property-based testing does. */
 public final class SeedSearch {
     /**
-     * A broken rule, with the smallest run found.
+     * The smallest failing run found.
      *
      * @param seed the seed
-     * @param settings that make the run small: {@code nodes}, {@code without}, {@code duration}
-     * @param outcome of the small run
-     * @param attempts runs that the shrinking took
+     * @param settings the overrides that shrink the run: {@code nodes}, {@code without}, {@code duration}
+     * @param outcome the result of the shrunk run
+     * @param attempts the number of runs that shrinking took
      */
     public record Counterexample(long seed, Map<String, String> settings, ScenarioResult outcome, int attempts) {}
 
     private static final long SECOND = 1_000_000_000L;
-    private static final int MAX_TRIES = 60;
+    private static final int MAX_ATTEMPTS = 60;
     private static final String MACHINE_FAILURE = "machine-failure";
-    private static final long HANGS_MILLIS = 300_000; // for a second of virtual time
+    private static final long HANG_TIMEOUT_MILLIS = 300_000; // real time allowed per second of virtual time
 
-    /** How far a thread has come. */
-    private record Beat(long seed, Map<String, String> settings, long virtualNanos, long atNanos) {}
+    /** A worker's latest progress report, for hang detection. */
+    private record Heartbeat(long seed, Map<String, String> settings, long virtualNanos, long atNanos) {}
 
     private final String source;
     private final Map<String, String> settings;
-    private final long hangsMillis;
-    private final Map<Thread, Beat> beats = new ConcurrentHashMap<>();
+    private final long hangTimeoutMillis;
+    private final Map<Thread, Heartbeat> heartbeats = new ConcurrentHashMap<>();
 
-    /** A hunt in the scenario {@code source} with {@code settings}, as {@link Scenario#read} takes them. */
+    /** Creates a search over the scenario {@code source} with overrides as in {@link Scenario#read}. */
     public SeedSearch(String source, Map<String, String> settings) {
-        this(source, settings, HANGS_MILLIS);
+        this(source, settings, HANG_TIMEOUT_MILLIS);
     }
 
-    SeedSearch(String source, Map<String, String> settings, long hangsMillis) {
-        this.hangsMillis = hangsMillis;
+    SeedSearch(String source, Map<String, String> settings, long hangTimeoutMillis) {
+        this.hangTimeoutMillis = hangTimeoutMillis;
         this.source = source;
         this.settings = new LinkedHashMap<>(settings);
     }
 
     /**
-     * Runs the seeds {@code first .. first + count - 1} until one breaks a rule. With several jobs, takes the smallest
-     * such seed among those begun, so that the result is the same for any number of jobs. Nothing can interrupt a
-     * machine that hangs: the hunt then ends with its seed, and leaves its thread alone.
+     * Runs the seeds {@code first .. first + count - 1} until one violates an invariant. The smallest failing seed
+     * wins, so the result does not depend on {@code jobs}. A hung machine cannot be interrupted: the search returns its
+     * seed and abandons its thread.
      *
-     * @param done receives the number of finished seeds after each one; may be called by several threads
-     * @return null if all rules held, or {@code stop} became true first
+     * @param progress receives the number of finished seeds; may be called concurrently
+     * @return null if all invariants held, or if {@code stop} was set first
      */
-    public @Nullable Counterexample run(long first, long count, int jobs, AtomicBoolean stop, LongConsumer done)
+    public @Nullable Counterexample run(long first, long count, int jobs, AtomicBoolean stop, LongConsumer progress)
             throws InterruptedException {
-        Scenario.read(source, first, settings); // reports a wrong scenario before anything runs
+        Scenario.read(source, first, settings); // fail fast on an invalid scenario
         AtomicLong next = new AtomicLong(first);
-        AtomicLong broken = new AtomicLong(Long.MAX_VALUE);
+        AtomicLong failingSeed = new AtomicLong(Long.MAX_VALUE);
         AtomicLong finished = new AtomicLong();
         List<Thread> threads = new ArrayList<>();
         List<RuntimeException> failures = java.util.Collections.synchronizedList(new ArrayList<>());
         for (int i = 0; i < jobs; i++)
-            threads.add(Thread.ofPlatform().name("hunt-" + i).daemon(true).start(() -> {
+            threads.add(Thread.ofPlatform().name("seed-search-" + i).daemon(true).start(() -> {
                 for (long seed;
-                        (seed = next.getAndIncrement()) < first + count && seed < broken.get() && !stop.get(); ) {
+                        (seed = next.getAndIncrement()) < first + count && seed < failingSeed.get() && !stop.get(); ) {
                     try {
-                        if (brokenRule(seed, settings, stop) != null) broken.accumulateAndGet(seed, Math::min);
+                        if (firstViolation(seed, settings, stop) != null) failingSeed.accumulateAndGet(seed, Math::min);
                     } catch (ScenarioException e) {
                         failures.add(e);
                         stop.set(true);
                     } catch (RuntimeException e) {
-                        failures.add(new IllegalStateException("seed " + seed + " could not be judged", e));
+                        failures.add(new IllegalStateException("seed " + seed + " could not be checked", e));
                         stop.set(true);
                     }
-                    done.accept(finished.incrementAndGet());
+                    progress.accept(finished.incrementAndGet());
                 }
             }));
-        Counterexample hanging = await(threads);
+        Counterexample hanging = awaitOrDetectHang(threads);
         if (hanging != null) return hanging;
         if (!failures.isEmpty()) throw failures.getFirst();
-        if (broken.get() == Long.MAX_VALUE) return null;
+        if (failingSeed.get() == Long.MAX_VALUE) return null;
         AtomicReference<@Nullable Counterexample> found = new AtomicReference<>();
-        Thread last =
-                Thread.ofPlatform().name("shrink").daemon(true).start(() -> found.set(shrink(broken.get(), stop)));
-        hanging = await(List.of(last));
+        Thread shrinker =
+                Thread.ofPlatform().name("shrink").daemon(true).start(() -> found.set(shrink(failingSeed.get(), stop)));
+        hanging = awaitOrDetectHang(List.of(shrinker));
         return hanging == null ? found.get() : hanging;
     }
 
     /** Waits until all threads have ended, or one hangs. */
-    private @Nullable Counterexample await(List<Thread> threads) throws InterruptedException {
+    private @Nullable Counterexample awaitOrDetectHang(List<Thread> threads) throws InterruptedException {
         for (Thread thread : threads) {
-            while (!thread.join(Duration.ofMillis(Math.clamp(hangsMillis, 1, 1_000)))) {
-                beats.keySet().removeIf(ended -> !ended.isAlive());
-                for (Beat beat : beats.values()) {
-                    if (System.nanoTime() - beat.atNanos < hangsMillis * 1_000_000) continue;
-                    Violation breach = new Violation("machine-hangs", beat.virtualNanos, "for " + hangsMillis + " ms");
-                    return new Counterexample(beat.seed, beat.settings, failed(beat.seed, beat.settings, breach, 0), 0);
+            while (!thread.join(Duration.ofMillis(Math.clamp(hangTimeoutMillis, 1, 1_000)))) {
+                heartbeats.keySet().removeIf(ended -> !ended.isAlive());
+                for (Heartbeat heartbeat : heartbeats.values()) {
+                    if (System.nanoTime() - heartbeat.atNanos < hangTimeoutMillis * 1_000_000) continue;
+                    Violation violation = new Violation("machine-hangs", heartbeat.virtualNanos, "for " + hangTimeoutMillis + " ms");
+                    return new Counterexample(heartbeat.seed, heartbeat.settings, failed(heartbeat.seed, heartbeat.settings, violation, 0), 0);
                 }
             }
         }
         return null;
     }
 
-    /** Leaves out faults, then nodes, then time, as long as the same rule still breaks first. */
+    /** Removes faults, then nodes, then time, as long as the same invariant is still violated first. */
     Counterexample shrink(long seed, AtomicBoolean stop) {
-        Map<String, String> small = new LinkedHashMap<>(settings);
-        String rule = String.valueOf(brokenRule(seed, small, stop));
+        Map<String, String> overrides = new LinkedHashMap<>(settings);
+        String invariant = String.valueOf(firstViolation(seed, overrides, stop));
         int attempts = 1;
-        Scenario whole = Scenario.read(source, seed, small);
+        Scenario original = Scenario.read(source, seed, overrides);
         TreeSet<Integer> without = new TreeSet<>();
-        for (int i = 0; i < whole.listedFaults() && attempts < MAX_TRIES; i++) {
-            TreeSet<Integer> more = new TreeSet<>(without);
-            more.add(i);
+        for (int i = 0; i < original.listedFaults() && attempts < MAX_ATTEMPTS; i++) {
+            TreeSet<Integer> candidate = new TreeSet<>(without);
+            candidate.add(i);
             attempts++;
-            if (isStillBroken(rule, seed, small, "without", more.toString(), stop)) without = more;
+            if (stillFails(invariant, seed, overrides, "without", candidate.toString(), stop)) without = candidate;
         }
-        for (int nodes = whole.nodes() / 2; nodes >= 2 && attempts < MAX_TRIES; nodes /= 2) {
+        for (int nodes = original.nodes() / 2; nodes >= 2 && attempts < MAX_ATTEMPTS; nodes /= 2) {
             attempts++;
-            if (!isStillBroken(rule, seed, small, "nodes", Integer.toString(nodes), stop)) break;
+            if (!stillFails(invariant, seed, overrides, "nodes", Integer.toString(nodes), stop)) break;
         }
-        ScenarioResult outcome = outcome(seed, small);
-        long lastNanos = outcome.violations().stream()
+        ScenarioResult outcome = outcome(seed, overrides);
+        long firstViolationNanos = outcome.violations().stream()
                 .mapToLong(Violation::atNanos)
                 .min()
-                .orElse(whole.durationNanos());
-        long seconds = lastNanos / SECOND + 1;
-        if (seconds * SECOND < whole.durationNanos()) {
+                .orElse(original.durationNanos());
+        long seconds = firstViolationNanos / SECOND + 1;
+        if (seconds * SECOND < original.durationNanos()) {
             attempts++;
-            isStillBroken(rule, seed, small, "duration", seconds + "s", stop);
+            stillFails(invariant, seed, overrides, "duration", seconds + "s", stop);
         }
-        return new Counterexample(seed, small, outcome(seed, small), attempts);
+        return new Counterexample(seed, overrides, outcome(seed, overrides), attempts);
     }
 
-    private boolean isStillBroken(
-            String rule, long seed, Map<String, String> small, String key, String value, AtomicBoolean stop) {
-        String before = small.put(key, value);
+    private boolean stillFails(
+            String invariant, long seed, Map<String, String> overrides, String key, String value, AtomicBoolean stop) {
+        String before = overrides.put(key, value);
         try {
-            if (rule.equals(brokenRule(seed, small, stop))) return true;
-        } catch (ScenarioException cannotBe) {
-            // The smaller scenario is impossible, for example too few nodes for a fault: keep the old value.
+            if (invariant.equals(firstViolation(seed, overrides, stop))) return true;
+        } catch (ScenarioException invalid) {
+            // The smaller scenario is invalid, for example with too few nodes for a fault: keep the old value.
         }
-        if (before == null) small.remove(key);
-        else small.put(key, before);
+        if (before == null) overrides.remove(key);
+        else overrides.put(key, before);
         return false;
     }
 
-    /** The first rule that breaks; null if all hold. */
-    private @Nullable String brokenRule(long seed, Map<String, String> with, AtomicBoolean stop) {
-        ScenarioRun run = new ScenarioRun(Scenario.read(source, seed, with));
+    /** Returns the name of the first violated invariant, or null. */
+    private @Nullable String firstViolation(long seed, Map<String, String> overrides, AtomicBoolean stop) {
+        ScenarioRun run = new ScenarioRun(Scenario.read(source, seed, overrides));
         try {
-            advance(run, with, stop);
-        } catch (IllegalStateException broken) {
-            return MACHINE_FAILURE; // a machine threw an exception, or ticked without end
+            advance(run, overrides, stop);
+        } catch (IllegalStateException failure) {
+            return MACHINE_FAILURE; // a machine threw an exception or livelocked
         }
-        List<Violation> breaches = run.finish().violations();
-        return breaches.isEmpty() ? null : breaches.getFirst().invariant();
+        List<Violation> violations = run.finish().violations();
+        return violations.isEmpty() ? null : violations.getFirst().invariant();
     }
 
-    private void advance(ScenarioRun run, Map<String, String> with, AtomicBoolean stop) {
-        Map<String, String> settings = new LinkedHashMap<>(with);
+    private void advance(ScenarioRun run, Map<String, String> overrides, AtomicBoolean stop) {
+        Map<String, String> settings = new LinkedHashMap<>(overrides);
         do {
-            Beat beat = new Beat(run.scenario().seed, settings, run.nowNanos(), System.nanoTime());
-            beats.put(Thread.currentThread(), beat);
+            Heartbeat heartbeat = new Heartbeat(run.scenario().seed, settings, run.nowNanos(), System.nanoTime());
+            heartbeats.put(Thread.currentThread(), heartbeat);
         } while (!stop.get() && run.runUntilNanos(run.nowNanos() + SECOND));
     }
 
-    private ScenarioResult outcome(long seed, Map<String, String> with) {
-        ScenarioRun run = new ScenarioRun(Scenario.read(source, seed, with));
+    private ScenarioResult outcome(long seed, Map<String, String> overrides) {
+        ScenarioRun run = new ScenarioRun(Scenario.read(source, seed, overrides));
         try {
-            advance(run, with, new AtomicBoolean());
+            advance(run, overrides, new AtomicBoolean());
             return run.finish();
-        } catch (IllegalStateException broken) {
-            Violation breach = new Violation(MACHINE_FAILURE, run.nowNanos(), String.valueOf(broken.getMessage()));
-            return failed(seed, with, breach, run.events());
+        } catch (IllegalStateException failure) {
+            Violation violation = new Violation(MACHINE_FAILURE, run.nowNanos(), String.valueOf(failure.getMessage()));
+            return failed(seed, overrides, violation, run.events());
         }
     }
 
-    private ScenarioResult failed(long seed, Map<String, String> with, Violation breach, long events) {
-        Scenario scenario = Scenario.read(source, seed, with);
+    private ScenarioResult failed(long seed, Map<String, String> overrides, Violation violation, long events) {
+        Scenario scenario = Scenario.read(source, seed, overrides);
         return new ScenarioResult(
-                scenario.name, seed, scenario.nodes, breach.atNanos(), events, 0, Map.of(), List.of(breach));
+                scenario.name, seed, scenario.nodes, violation.atNanos(), events, 0, Map.of(), List.of(violation));
     }
 }

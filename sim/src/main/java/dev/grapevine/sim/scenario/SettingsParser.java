@@ -9,65 +9,65 @@ import java.lang.reflect.RecordComponent;
 import java.util.List;
 import java.util.Locale;
 
-/** Reads the settings that a scenario changes in a profile. */
+/** Applies a scenario's overrides to the settings of a profile. */
 final class SettingsParser {
     private static final String NANOS = "-nanos";
 
     private SettingsParser() {}
 
     /**
-     * Every number of {@link MembershipSettings} is a key: {@code probeIntervalNanos} is {@code probe-interval = 500ms},
-     * {@code indirectProbes} is {@code indirect-probes = 1}. The keys come from the record itself, so that no setting
-     * can be forgotten here.
+     * Reads the membership settings. Each numeric component of {@link MembershipSettings} is a key: {@code
+     * probeIntervalNanos} is {@code probe-interval = 500ms}, {@code indirectProbes} is {@code indirect-probes = 1}.
+     * Keys are derived by reflection, so new settings need no change here.
      */
     static MembershipSettings membership(ConfigSection section, MembershipSettings profile) {
-        RecordComponent[] parts = MembershipSettings.class.getRecordComponents();
-        Class<?>[] types = new Class<?>[parts.length];
-        Object[] values = new Object[parts.length];
+        RecordComponent[] components = MembershipSettings.class.getRecordComponents();
+        Class<?>[] types = new Class<?>[components.length];
+        Object[] values = new Object[components.length];
         try {
-            for (int i = 0; i < parts.length; i++) {
-                types[i] = parts[i].getType();
+            for (int i = 0; i < components.length; i++) {
+                types[i] = components[i].getType();
                 values[i] = value(
                         section,
-                        kebab(parts[i].getName()),
-                        parts[i].getAccessor().invoke(profile));
+                        kebab(components[i].getName()),
+                        components[i].getAccessor().invoke(profile));
             }
-            section.finish();
+            section.rejectUnknownKeys();
             return MembershipSettings.class.getDeclaredConstructor(types).newInstance(values);
-        } catch (InvocationTargetException refused) {
-            Throwable why = refused.getCause();
-            throw section.wrong(why == null ? "refused" : String.valueOf(why.getMessage()));
+        } catch (InvocationTargetException invalid) {
+            Throwable cause = invalid.getCause();
+            throw section.error(cause == null ? "invalid settings" : String.valueOf(cause.getMessage()));
         } catch (ReflectiveOperationException impossible) {
             throw new IllegalStateException("a public record cannot be read", impossible);
         }
     }
 
     static RumorSettings rumors(ConfigSection section, MembershipSettings membership) {
-        String exchange = section.choice("mode", List.of("push", "pull", "push-pull"), "push-pull");
+        String mode = section.choice("mode", List.of("push", "pull", "push-pull"), "push-pull");
         RumorSettings rumors = new RumorSettings(
                 section.nanos("interval", membership.gossipIntervalNanos()),
-                section.whole("fanout", 1, 1, 32),
-                GossipMode.valueOf(exchange.replace('-', '_').toUpperCase(Locale.ROOT)),
+                section.integer("fanout", 1, 1, 32),
+                GossipMode.valueOf(mode.replace('-', '_').toUpperCase(Locale.ROOT)),
                 section.flag("continuous"));
-        section.finish();
+        section.rejectUnknownKeys();
         return rumors;
     }
 
-    static ProtocolSettings parts(ConfigSection section) {
-        ProtocolSettings usual = ProtocolSettings.DEFAULT;
-        double bytes = section.number("bytes-per-second", usual.stateBytesPerSecond(), 1024, 1e12);
-        boolean kept = section.flag("persistent");
+    static ProtocolSettings protocolSettings(ConfigSection section) {
+        ProtocolSettings defaults = ProtocolSettings.DEFAULT;
+        double bytes = section.number("bytes-per-second", defaults.stateBytesPerSecond(), 1024, 1e12);
+        boolean persistent = section.flag("persistent");
         return new ProtocolSettings(
-                usual.topicBufferBytes(), (long) bytes, section.nanos("history", usual.historyNanos()), kept);
+                defaults.topicBufferBytes(), (long) bytes, section.nanos("history", defaults.historyNanos()), persistent);
     }
 
-    private static Object value(ConfigSection section, String key, Object byDefault) {
-        return switch (byDefault) {
+    private static Object value(ConfigSection section, String key, Object defaultValue) {
+        return switch (defaultValue) {
             case Long nanos
             when key.endsWith(NANOS) -> section.nanos(key.substring(0, key.length() - NANOS.length()), nanos);
-            case Integer whole -> section.whole(key, whole, 0, Integer.MAX_VALUE);
+            case Integer integer -> section.integer(key, integer, 0, Integer.MAX_VALUE);
             case Double number -> section.number(key, number, 0, 1e9);
-            default -> byDefault;
+            default -> defaultValue;
         };
     }
 

@@ -17,8 +17,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The true history of all writes, independent of the protocol: when each was made, and which values it replaced. It
- * decides whether a node has an update, and whether a node shows a value that it knows to be replaced.
+ * A test oracle for replicated state: the true history of all writes, independent of the protocol. It decides whether a
+ * node has an update, and whether a node has resurrected a value that it knows was overwritten.
  */
 final class StateHistory {
     private record Dot(Origin origin, long version) {
@@ -27,67 +27,70 @@ final class StateHistory {
         }
     }
 
-    private final Map<Dot, Long> madeAt = new HashMap<>(); // looked up, never iterated
+    private final Map<Dot, Long> writeTimes = new HashMap<>(); // looked up, never iterated
     private final Map<Dot, List<Dot>> replacedBy = new HashMap<>(); // likewise
-    private final Set<Dot> removals = new HashSet<>(); // likewise
+    private final Set<Dot> deletes = new HashSet<>(); // likewise
     private final BooleanSupplier isForged;
 
-    /** @param isForged whether a stranger has sent packets in this run */
+    /** @param isForged whether an attacker has injected packets in this run */
     StateHistory(BooleanSupplier isForged) {
         this.isForged = isForged;
     }
 
-    /** Adds an update that a node made, with the changes that it caused there. */
-    void made(LocalWrite update, List<Changed> changes, long nowNanos) {
+    /** Records a local write and the changes that it caused on the writer. */
+    void recordWrite(LocalWrite update, List<Changed> changes, long nowNanos) {
         Dot dot = new Dot(update.origin(), update.version());
-        madeAt.put(dot, nowNanos);
-        boolean shown = false;
+        writeTimes.put(dot, nowNanos);
+        boolean visible = false;
         for (Changed change : changes) {
             if (!change.key().equals(update.key())) continue;
             for (Sibling after : change.after().siblings())
-                shown |= Dot.of(after).equals(dot);
+                visible |= Dot.of(after).equals(dot);
             for (Sibling before : change.before().siblings())
-                if (!shows(change.after(), Dot.of(before)) && !Dot.of(before).equals(dot))
+                if (!contains(change.after(), Dot.of(before)) && !Dot.of(before).equals(dot))
                     replacedBy
-                            .computeIfAbsent(Dot.of(before), none -> new ArrayList<>(1))
+                            .computeIfAbsent(Dot.of(before), absent -> new ArrayList<>(1))
                             .add(dot);
         }
-        if (!shown) removals.add(dot);
+        if (!visible) deletes.add(dot);
     }
 
-    /** Whether a forged packet has told the store that it has updates which were never made. */
+    /** Returns whether a forged packet has advanced the store's version beyond the real writes. */
     private boolean isMisled(StateStore store, Origin origin) {
-        return isForged.getAsBoolean() && !madeAt.containsKey(new Dot(origin, store.visibleVersion(origin)));
+        return isForged.getAsBoolean() && !writeTimes.containsKey(new Dot(origin, store.visibleVersion(origin)));
     }
 
-    /** When an update was made; 0 if unknown. */
-    long madeAtNanos(Origin origin, long version) {
-        return madeAt.getOrDefault(new Dot(origin, version), 0L);
+    /** Returns the time of a write, or 0 if it is unknown. */
+    long writtenAtNanos(Origin origin, long version) {
+        return writeTimes.getOrDefault(new Dot(origin, version), 0L);
     }
 
-    /** Finds a value that a store shows although it has seen the update that replaced it; null if there is none. */
+    /**
+     * Describes a value that is visible although the store has seen the update that replaced it. Returns null if there
+     * is none.
+     */
     @Nullable
-    String returned(StateStore store) {
+    String findResurrected(StateStore store) {
         if (replacedBy.isEmpty()) return null;
-        for (Map.Entry<StateKey, Entry> each : store.entries().entrySet()) {
-            String returned = returned(store, each.getKey(), each.getValue());
-            if (returned != null) return returned;
+        for (Map.Entry<StateKey, Entry> keyed : store.entries().entrySet()) {
+            String resurrected = findResurrected(store, keyed.getKey(), keyed.getValue());
+            if (resurrected != null) return resurrected;
         }
         return null;
     }
 
-    /** The same for one entry. */
+    /** Checks one entry for a resurrected value. */
     @Nullable
-    String returned(StateStore store, StateKey key, Entry entry) {
+    String findResurrected(StateStore store, StateKey key, Entry entry) {
         for (Sibling value : entry.siblings())
-            for (Dot by : replacedBy.getOrDefault(Dot.of(value), List.of()))
-                if (store.visibleVersion(by.origin) >= by.version && !isMisled(store, by.origin))
-                    return key + " shows " + Dot.of(value) + " again, which " + by + " replaced";
+            for (Dot replacement : replacedBy.getOrDefault(Dot.of(value), List.of()))
+                if (store.visibleVersion(replacement.origin) >= replacement.version && !isMisled(store, replacement.origin))
+                    return key + " resurrected " + Dot.of(value) + ", which " + replacement + " replaced";
         return null;
     }
 
     /**
-     * Whether a store has the update: it shows the value or a later one, or no longer shows what the update removed.
+     * Returns whether a store reflects the update: it has the value or a later one, or lacks what the update deleted.
      */
     boolean has(StateStore store, LocalWrite update) {
         return has(store.get(update.key()), new Dot(update.origin(), update.version()), new HashSet<>());
@@ -96,20 +99,20 @@ final class StateHistory {
     private boolean has(@Nullable Entry entry, Dot dot, Set<Dot> visited) {
         if (!visited.add(dot)) return false;
         if (entry != null && entry.context().covers(dot.origin, dot.version)) return true;
-        // A removal leaves nothing behind once it is forgotten. Then the removed values must be gone.
-        if (removals.contains(dot)) return entry == null || !showsReplacedBy(entry, dot);
+        // A garbage-collected tombstone leaves no trace, so check that the deleted values are gone.
+        if (deletes.contains(dot)) return entry == null || !containsReplacedBy(entry, dot);
         for (Dot next : replacedBy.getOrDefault(dot, List.of())) if (has(entry, next, visited)) return true;
         return false;
     }
 
-    private boolean showsReplacedBy(Entry entry, Dot removal) {
-        for (Sibling each : entry.siblings())
-            if (replacedBy.getOrDefault(Dot.of(each), List.of()).contains(removal)) return true;
+    private boolean containsReplacedBy(Entry entry, Dot delete) {
+        for (Sibling sibling : entry.siblings())
+            if (replacedBy.getOrDefault(Dot.of(sibling), List.of()).contains(delete)) return true;
         return false;
     }
 
-    private static boolean shows(Entry entry, Dot dot) {
-        for (Sibling each : entry.siblings()) if (Dot.of(each).equals(dot)) return true;
+    private static boolean contains(Entry entry, Dot dot) {
+        for (Sibling sibling : entry.siblings()) if (Dot.of(sibling).equals(dot)) return true;
         return false;
     }
 }

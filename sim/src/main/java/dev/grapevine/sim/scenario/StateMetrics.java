@@ -30,55 +30,55 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches replicated state: how long nodes lack updates, what the state costs, and two rules. No removed or replaced
- * value comes back, and no wait ends while a member of the waiting node's view lacks the update.
+ * Observes replicated state. Measures staleness and traffic, and checks two invariants: a deleted or overwritten value
+ * never reappears, and a replication wait never completes while a member of the writer's view lacks the update.
  */
 final class StateMetrics implements Observer {
     private record Wait(LocalWrite update, CommandResult reply, long sinceNanos) {}
 
     private final Simulation sim;
-    private final BiConsumer<String, String> breach;
+    private final BiConsumer<String, String> onViolation;
     private final LongSupplier forgedNanos;
     private final StateHistory history;
     private final Samples delays = new Samples();
     private final Samples staleness = new Samples();
     private final Samples bytesPerSecond = new Samples();
-    private final Samples awaited = new Samples();
+    private final Samples waitTimes = new Samples();
     private final List<Changed> changes = new ArrayList<>(); // of the current input
     private final List<LocalWrite> updates = new ArrayList<>(); // likewise
     private final Map<Host, List<Wait>> waits = new HashMap<>(); // looked up, never iterated
     private final Map<Integer, Long> bytesBefore = new HashMap<>(); // looked up, never iterated
-    private BiConsumer<Host, LocalWrite> written = (host, update) -> {};
-    private long made;
-    private long lost;
-    private boolean renewed; // the node took a new generation
+    private BiConsumer<Host, LocalWrite> writeListener = (host, update) -> {};
+    private long writeCount;
+    private long lostValues;
+    private boolean generationChanged; // the node moved to a new generation
     private boolean restoring; // restored values are not new
 
     /**
-     * @param breach receives a rule and how it was broken
-     * @param forgedNanos when a stranger last forged packets; -1 for never
+     * @param onViolation receives the name of a violated invariant and the details
+     * @param forgedNanos when an attacker last forged packets; -1 for never
      */
-    StateMetrics(Simulation sim, BiConsumer<String, String> breach, LongSupplier forgedNanos) {
+    StateMetrics(Simulation sim, BiConsumer<String, String> onViolation, LongSupplier forgedNanos) {
         history = new StateHistory(() -> forgedNanos.getAsLong() >= 0);
         this.forgedNanos = forgedNanos;
         this.sim = sim;
-        this.breach = breach;
+        this.onViolation = onViolation;
     }
 
-    /** Sets the listener for each update that a host made. */
+    /** Sets the listener for local writes. */
     void onWritten(BiConsumer<Host, LocalWrite> listener) {
-        written = listener;
+        writeListener = listener;
     }
 
-    /** A host waits until all nodes have its update. */
-    void awaits(Host host, LocalWrite update, CommandResult reply) {
-        waits.computeIfAbsent(host, none -> new ArrayList<>()).add(new Wait(update, reply, sim.nowNanos()));
+    /** Tracks a wait for the replication of an update to all nodes. */
+    void trackWait(Host host, LocalWrite update, CommandResult reply) {
+        waits.computeIfAbsent(host, absent -> new ArrayList<>()).add(new Wait(update, reply, sim.nowNanos()));
     }
 
     @Override
     public void handling(long atNanos, Host host, Input input) {
         restoring =
-                input instanceof Input.CommandReceived commanded && commanded.command() instanceof StateCommand.Restore;
+                input instanceof Input.CommandReceived received && received.command() instanceof StateCommand.Restore;
     }
 
     @Override
@@ -87,47 +87,47 @@ final class StateMetrics implements Observer {
             if (update.version() > 0) updates.add(update);
         } else if (effect instanceof Effect.Publish publish) {
             if (publish.event() instanceof Changed changed) changes.add(changed);
-            if (publish.event() instanceof SelfChanged) renewed = true;
-            if (publish.event() instanceof StateEvent.ValueLost(LocalWrite removal)) {
-                lost++;
-                updates.add(removal);
+            if (publish.event() instanceof SelfChanged) generationChanged = true;
+            if (publish.event() instanceof StateEvent.ValueLost(LocalWrite delete)) {
+                lostValues++;
+                updates.add(delete);
             }
         }
     }
 
     @Override
     public void handled(long atNanos, Host host) {
-        if (renewed) repeated(atNanos, host);
+        if (generationChanged) recordReissued(atNanos, host);
         for (LocalWrite update : updates) {
-            made++;
-            history.made(update, changes, atNanos);
-            written.accept(host, update);
+            writeCount++;
+            history.recordWrite(update, changes, atNanos);
+            writeListener.accept(host, update);
         }
-        if (!changes.isEmpty()) shown(atNanos, host);
+        if (!changes.isEmpty()) onVisibleChanges(atNanos, host);
         updates.clear();
         changes.clear();
-        renewed = false;
-        List<Wait> open = waits.getOrDefault(host, List.of());
-        for (int i = open.size() - 1; i >= 0; i--) {
-            if (!open.get(i).reply.isDone()) continue;
-            Wait wait = open.remove(i);
-            if (wait.reply.rejectionReason() == null && wait.reply.result() instanceof ReplicationProgress by)
-                ended(host, wait, by);
+        generationChanged = false;
+        List<Wait> pending = waits.getOrDefault(host, List.of());
+        for (int i = pending.size() - 1; i >= 0; i--) {
+            if (!pending.get(i).reply.isDone()) continue;
+            Wait wait = pending.remove(i);
+            if (wait.reply.rejectionReason() == null && wait.reply.result() instanceof ReplicationProgress progress)
+                onWaitCompleted(host, wait, progress);
         }
     }
 
-    /** A node with a new generation makes its writes again. */
-    private void repeated(long atNanos, Host host) {
+    /** Records the writes that a node reissues under its new generation. */
+    private void recordReissued(long atNanos, Host host) {
         StateReplica replica = replica(host);
         if (replica == null) return;
         for (Changed change : changes)
             for (Sibling value : change.after().siblings())
                 if (value.origin().equals(replica.sharedOrigin())
                         || value.origin().equals(replica.nodeStateOrigin()))
-                    history.made(new LocalWrite(change.key(), value.origin(), value.version()), changes, atNanos);
+                    history.recordWrite(new LocalWrite(change.key(), value.origin(), value.version()), changes, atNanos);
     }
 
-    private void shown(long atNanos, Host host) {
+    private void onVisibleChanges(long atNanos, Host host) {
         StateReplica replica = replica(host);
         if (replica == null) return;
         for (Changed change : changes) {
@@ -136,32 +136,32 @@ final class StateMetrics implements Observer {
                         && !value.origin().equals(replica.sharedOrigin())
                         && !value.origin().equals(replica.nodeStateOrigin())
                         && !change.before().siblings().contains(value)) {
-                    long madeAt = history.madeAtNanos(value.origin(), value.version());
-                    if (madeAt > 0) delays.add(atNanos - madeAt);
+                    long writtenAt = history.writtenAtNanos(value.origin(), value.version());
+                    if (writtenAt > 0) delays.add(atNanos - writtenAt);
                 }
-            var now = replica.store().get(change.key());
-            String returned = now == null ? null : history.returned(replica.store(), change.key(), now);
-            if (returned != null) breach.accept("no-resurrection", host + ": " + returned);
+            var current = replica.store().get(change.key());
+            String resurrected = current == null ? null : history.findResurrected(replica.store(), change.key(), current);
+            if (resurrected != null) onViolation.accept("no-resurrection", host + ": " + resurrected);
         }
     }
 
-    private void ended(Host host, Wait wait, ReplicationProgress by) {
-        awaited.add(sim.nowNanos() - wait.sinceNanos);
-        if (!(host.machine() instanceof NodeMachine asker)) return;
-        // Without a key, a stranger can confirm an open wait in the name of any member.
+    private void onWaitCompleted(Host host, Wait wait, ReplicationProgress progress) {
+        waitTimes.add(sim.nowNanos() - wait.sinceNanos);
+        if (!(host.machine() instanceof NodeMachine writer)) return;
+        // Without encryption, an attacker can forge any member's acknowledgement of a pending wait.
         if (wait.sinceNanos <= forgedNanos.getAsLong()) return;
         Origin origin = wait.update.origin();
-        if (!origin.shared() && !origin.equals(asker.state().nodeStateOrigin())) return; // written again in a new life
-        for (Member member : asker.membership().members()) {
+        if (!origin.shared() && !origin.equals(writer.state().nodeStateOrigin())) return; // reissued under a new generation
+        for (Member member : writer.membership().members()) {
             StateReplica replica = replica(sim.hosts().get(NodeFactory.host(member.name())));
-            // A restarted member is a new one. The asker's view holds the process that had the update.
+            // Skip members that have restarted: the acknowledgement came from their previous generation.
             if (replica == null
-                    || !by.members().contains(member.name())
+                    || !progress.members().contains(member.name())
                     || replica.nodeStateOrigin().runId() != member.generation()) continue;
             if (!history.has(replica.store(), wait.update))
-                breach.accept(
+                onViolation.accept(
                         "no-premature-ack",
-                        host + " was told that all have " + wait.update + ", but " + member.name() + " has not");
+                        host + " reported " + wait.update + " as replicated, but " + member.name() + " lacks it");
         }
     }
 
@@ -174,7 +174,7 @@ final class StateMetrics implements Observer {
             if (replica == null) continue;
             StateStore store = replica.store();
             stores.add(store);
-            // Only updates that a running host has count, and facts only while their owner runs.
+            // Count only updates that some running host has, and node state only while its owner is running.
             for (Origin origin : store.origins())
                 if (origin.shared() || isAlive(origin)) newest.merge(origin, store.visibleVersion(origin), Math::max);
             long sent = replica.sentBytes();
@@ -184,25 +184,25 @@ final class StateMetrics implements Observer {
         }
         long oldest = sim.nowNanos();
         for (StateStore store : stores)
-            for (Map.Entry<Origin, Long> each : newest.entrySet()) {
-                long seen = store.visibleVersion(each.getKey());
-                if (seen >= each.getValue()) continue;
-                long madeAt = history.madeAtNanos(each.getKey(), seen + 1);
-                if (madeAt > 0) oldest = Math.min(oldest, madeAt);
+            for (Map.Entry<Origin, Long> entry : newest.entrySet()) {
+                long seen = store.visibleVersion(entry.getKey());
+                if (seen >= entry.getValue()) continue;
+                long writtenAt = history.writtenAtNanos(entry.getKey(), seen + 1);
+                if (writtenAt > 0) oldest = Math.min(oldest, writtenAt);
             }
         staleness.add(sim.nowNanos() - oldest);
     }
 
-    private boolean isAlive(Origin facts) {
-        StateReplica owner = replica(sim.hosts().get(NodeFactory.host(facts.node())));
-        return owner != null && owner.nodeStateOrigin().equals(facts);
+    private boolean isAlive(Origin origin) {
+        StateReplica owner = replica(sim.hosts().get(NodeFactory.host(origin.node())));
+        return owner != null && owner.nodeStateOrigin().equals(origin);
     }
 
-    /** Whether all running hosts that pass {@code asked} have the same state. */
-    boolean isSame(Predicate<Host> asked) {
+    /** Returns whether all running hosts that match {@code filter} have the same state. */
+    boolean isConverged(Predicate<Host> filter) {
         Long first = null;
         for (Host host : sim.hosts()) {
-            if (!asked.test(host)) continue;
+            if (!filter.test(host)) continue;
             StateReplica replica = replica(host);
             if (replica == null) continue;
             long hash = replica.store().contentHash();
@@ -212,17 +212,17 @@ final class StateMetrics implements Observer {
         return true;
     }
 
-    /** Checks all shown values once more. */
+    /** Checks all visible values for resurrection at the end of the run. */
     void finish() {
         for (Host host : sim.hosts()) {
             StateReplica replica = replica(host);
-            String returned = replica == null ? null : history.returned(replica.store());
-            if (returned != null) breach.accept("no-resurrection", host + ": " + returned);
+            String resurrected = replica == null ? null : history.findResurrected(replica.store());
+            if (resurrected != null) onViolation.accept("no-resurrection", host + ": " + resurrected);
         }
     }
 
-    /** The longest time for which a node lacked an update, checked every second; nanoseconds. */
-    long mostStaleNanos() {
+    /** Returns the maximum time for which a node lacked an update, in nanoseconds, sampled every second. */
+    long maxStalenessNanos() {
         return staleness.quantile(1);
     }
 
@@ -230,14 +230,14 @@ final class StateMetrics implements Observer {
         Map<String, Object> metrics = new LinkedHashMap<>();
         StateReplica first = null;
         for (Host host : sim.hosts()) if (first == null) first = replica(host);
-        metrics.put("stateWrites", made);
+        metrics.put("stateWrites", writeCount);
         metrics.put("stateKeys", first == null ? 0 : first.store().size());
         metrics.put("stateTombstones", first == null ? 0 : first.store().tombstones());
-        metrics.put("stateValuesLost", lost);
+        metrics.put("stateValuesLost", lostValues);
         metrics.put("stateDelaySeconds", delays.inSeconds());
         metrics.put("stateStaleSeconds", staleness.inSeconds());
         metrics.put("stateMeanStaleSeconds", Math.round(staleness.mean() / 1e7) / 100.0);
-        metrics.put("stateAwaitSeconds", awaited.inSeconds());
+        metrics.put("stateAwaitSeconds", waitTimes.inSeconds());
         metrics.put("stateBytesPerNodePerSecond", bytesPerSecond.asRate());
         return metrics;
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.sim.scenario;
 
+import java.util.Arrays;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.membership.Evidence;
@@ -17,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the data that a report draws: the cluster in each second, and how one update spread. Changes nothing in the
- * run.
+ * Collects the data for a report's charts: per-second cluster statistics and the propagation of one update. Does not
+ * affect the run.
  */
 public final class Timeline implements Observer {
     /** One second of the run. */
@@ -31,8 +32,8 @@ public final class Timeline implements Observer {
             int smallestView,
             int largestView) {}
 
-    private record Path(String title, PropagationTree tree) {
-        Path(String title) {
+    private record Trace(String title, PropagationTree tree) {
+        Trace(String title) {
             this(title, new PropagationTree());
         }
 
@@ -45,22 +46,22 @@ public final class Timeline implements Observer {
     private final List<Second> seconds = new ArrayList<>();
     private final Map<Address, Integer> hostAt = new HashMap<>(); // looked up, never iterated
     private long[] bytesBefore = {};
-    private @Nullable Path crash;
+    private @Nullable Trace crash;
     private int crashed = -1;
-    private @Nullable Path rumor;
+    private @Nullable Trace rumor;
     private String rumorKey = "";
-    private @Nullable Path join;
+    private @Nullable Trace join;
 
     Timeline(Simulation sim) {
         this.sim = sim;
     }
 
-    /** Each second so far, oldest first. */
+    /** Returns the samples so far, oldest first. */
     public List<Second> seconds() {
         return seconds;
     }
 
-    /** Mean bytes per second that each host sent over the run, headers included; by host. */
+    /** Returns the mean bytes per second that each host sent, including headers. */
     public double[] sentPerSecond() {
         double time = Math.max(1, sim.nowNanos() / 1e9);
         return sim.hosts().stream()
@@ -68,7 +69,7 @@ public final class Timeline implements Observer {
                 .toArray();
     }
 
-    /** The same for received bytes. */
+    /** Returns the mean bytes per second that each host received, including headers. */
     public double[] receivedPerSecond() {
         double time = Math.max(1, sim.nowNanos() / 1e9);
         return sim.hosts().stream()
@@ -76,29 +77,32 @@ public final class Timeline implements Observer {
                 .toArray();
     }
 
-    /** How the first rumor spread; without one, the first suspicion of a crashed host, or the last host's join. */
+    /**
+     * Returns the propagation of the first rumor, or else of the first suspicion of a crashed host, or else of the last
+     * host's join.
+     */
     public @Nullable PropagationTrace propagationTrace() {
-        Path reached = rumor != null ? rumor : crash != null ? crash : join;
+        Trace trace = rumor != null ? rumor : crash != null ? crash : join;
         int running = 0;
         for (Host host : sim.hosts()) if (host.isUp()) running++;
-        return reached == null
+        return trace == null
                 ? null
                 : new PropagationTrace(
-                        reached.title(), Math.max(running, reached.tree().node().length), reached.tree());
+                        trace.title(), Math.max(running, trace.tree().node().length), trace.tree());
     }
 
     void crashed(Host host) {
         if (crashed >= 0) return;
         crashed = host.index();
-        crash = new Path("the suspicion that " + NodeFactory.name(crashed) + " has failed");
+        crash = new Trace("the suspicion that " + NodeFactory.name(crashed) + " has failed");
     }
 
     void sample() {
         List<Host> hosts = sim.hosts();
-        int known = bytesBefore.length;
-        bytesBefore = java.util.Arrays.copyOf(bytesBefore, hosts.size());
+        int previousHosts = bytesBefore.length;
+        bytesBefore = Arrays.copyOf(bytesBefore, hosts.size());
         double sum = 0;
-        double most = 0;
+        double max = 0;
         int running = 0;
         double views = 0;
         int smallest = Integer.MAX_VALUE;
@@ -106,21 +110,21 @@ public final class Timeline implements Observer {
         for (int i = 0; i < hosts.size(); i++) {
             Host host = hosts.get(i);
             long bytes = host.traffic().bytesSent();
-            double since = i < known ? bytes - bytesBefore[i] : 0;
+            double delta = i < previousHosts ? bytes - bytesBefore[i] : 0;
             bytesBefore[i] = bytes;
-            MembershipView node = NodeFactory.beliefs(host);
+            MembershipView node = NodeFactory.view(host);
             if (node == null || !host.isUp()) continue;
             int view = node.liveMembers();
             running++;
-            sum += since;
-            most = Math.max(most, since);
+            sum += delta;
+            max = Math.max(max, delta);
             views += view;
             smallest = Math.min(smallest, view);
             largest = Math.max(largest, view);
         }
         if (running > 0)
             seconds.add(
-                    new Second(sim.nowNanos() / 1e9, sum / running, most, running, views / running, smallest, largest));
+                    new Second(sim.nowNanos() / 1e9, sum / running, max, running, views / running, smallest, largest));
     }
 
     @Override
@@ -133,21 +137,21 @@ public final class Timeline implements Observer {
         if (!(effect instanceof Effect.Publish publish)) return;
         switch (publish.event()) {
             case MembershipEvent.MemberChanged(var kind, Member member, var before, Evidence evidence) -> {
-                int about = NodeFactory.host(member.name());
-                boolean accuses = kind == MembershipEvent.Kind.SUSPECTED || kind == MembershipEvent.Kind.FAILED;
-                Path story = crash;
-                if (story != null && accuses && about == crashed) story.add(host.index(), sender(evidence), atNanos);
-                if (kind == MembershipEvent.Kind.JOINED) joined(atNanos, host, about, evidence);
+                int subject = NodeFactory.host(member.name());
+                boolean suspects = kind == MembershipEvent.Kind.SUSPECTED || kind == MembershipEvent.Kind.FAILED;
+                Trace trace = crash;
+                if (trace != null && suspects && subject == crashed) trace.add(host.index(), sender(evidence), atNanos);
+                if (kind == MembershipEvent.Kind.JOINED) joined(atNanos, host, subject, evidence);
             }
             case Rumor received -> {
                 String key = received.origin() + " " + received.id();
-                Path story = rumor;
-                if (story == null) {
-                    rumor = story = new Path("the rumor " + received.id() + " of " + received.origin());
+                Trace trace = rumor;
+                if (trace == null) {
+                    rumor = trace = new Trace("the rumor " + received.id() + " of " + received.origin());
                     rumorKey = key;
                 }
                 if (key.equals(rumorKey))
-                    story.add(
+                    trace.add(
                             host.index(),
                             received.hops() == 0 ? -1 : hostAt.getOrDefault(received.from(), -1),
                             atNanos);
@@ -156,11 +160,11 @@ public final class Timeline implements Observer {
         }
     }
 
-    private void joined(long atNanos, Host host, int about, Evidence evidence) {
-        if (about != sim.hosts().size() - 1) return;
-        Path story = join;
-        if (story == null) join = story = new Path("that " + NodeFactory.name(about) + " has joined");
-        story.add(host.index(), sender(evidence), atNanos);
+    private void joined(long atNanos, Host host, int subject, Evidence evidence) {
+        if (subject != sim.hosts().size() - 1) return;
+        Trace trace = join;
+        if (trace == null) join = trace = new Trace("the join of " + NodeFactory.name(subject));
+        trace.add(host.index(), sender(evidence), atNanos);
     }
 
     private int sender(Evidence evidence) {

@@ -17,7 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Writes the events of a run as lines of text: the time in seconds, the node, and what it received, did or found. */
+/** Logs a run as text, one line per event: the time in seconds, the node, and its input, effect or fault. */
 public final class Transcript implements Observer {
     private final Consumer<String> lines;
     private final int onlyHost;
@@ -36,17 +36,17 @@ public final class Transcript implements Observer {
     public void handling(long atNanos, Host host, Input input) {
         switch (input) {
             case Input.Datagram(Address from, var packet) ->
-                line(atNanos, host, "gets from " + name(from) + ": " + packet(host, packet));
+                line(atNanos, host, "receives from " + name(from) + ": " + packet(host, packet));
             case Input.StreamAccepted(long stream, Address from) ->
                 line(atNanos, host, "stream " + stream + " from " + name(from));
-            case Input.StreamConnected(long stream) -> line(atNanos, host, "stream " + stream + " is up");
+            case Input.StreamConnected(long stream) -> line(atNanos, host, "stream " + stream + " connected");
             case Input.StreamBytes(long stream, var bytes) ->
-                line(atNanos, host, "stream " + stream + " brings " + bytes.remaining() + " bytes");
+                line(atNanos, host, "stream " + stream + " delivers " + bytes.remaining() + " bytes");
             case Input.StreamClosed(long stream, var reason) ->
                 line(atNanos, host, "stream " + stream + " closed: " + reason);
             case Input.CommandReceived(long id, var command) ->
-                line(atNanos, host, "asked to " + command.getClass().getSimpleName());
-            case Input.Paused(long lost) -> line(atNanos, host, "slept %.3f s".formatted(lost / 1e9));
+                line(atNanos, host, "command " + command.getClass().getSimpleName());
+            case Input.Paused(long pausedNanos) -> line(atNanos, host, "was paused for %.3f s".formatted(pausedNanos / 1e9));
             case Input.Resolved(String name, int port, var addresses) ->
                 line(atNanos, host, name + " resolved to " + addresses);
             case Input.Tick tick -> {}
@@ -64,19 +64,19 @@ public final class Transcript implements Observer {
             case Effect.OpenStream(long stream, Address to, long timeout) ->
                 line(atNanos, host, "opens stream " + stream + " to " + name(to));
             case Effect.Publish(Event event) -> line(atNanos, host, "* " + describe(event));
-            case Effect.Reject(long id, String reason) -> line(atNanos, host, "refuses: " + reason);
+            case Effect.Reject(long id, String reason) -> line(atNanos, host, "rejects: " + reason);
             default -> {} // the receiver of a stream shows what was written
         }
     }
 
     @Override
-    public void dropped(long atNanos, Host from, Address to, int sizeBytes, DropReason why) {
-        line(atNanos, from, "loses " + sizeBytes + " bytes to " + name(to) + ": " + why);
+    public void dropped(long atNanos, Host from, Address to, int sizeBytes, DropReason reason) {
+        line(atNanos, from, "drops " + sizeBytes + " bytes to " + name(to) + ": " + reason);
     }
 
     @Override
-    public void hostEvent(long atNanos, Host host, String what) {
-        line(atNanos, host, "! " + what);
+    public void hostEvent(long atNanos, Host host, String text) {
+        line(atNanos, host, "! " + text);
     }
 
     private static String packet(Host host, ByteBuffer packet) {
@@ -87,10 +87,10 @@ public final class Transcript implements Observer {
         return names.getOrDefault(address, address.toString());
     }
 
-    private void line(long atNanos, Host host, String what) {
+    private void line(long atNanos, Host host, String text) {
         names.put(host.address(), NodeFactory.name(host.index()));
         if (onlyHost >= 0 && host.index() != onlyHost) return;
-        lines.accept(String.format(Locale.ROOT, "%12.6f %-6s %s", atNanos / 1e9, NodeFactory.name(host.index()), what));
+        lines.accept(String.format(Locale.ROOT, "%12.6f %-6s %s", atNanos / 1e9, NodeFactory.name(host.index()), text));
     }
 
     private String describe(Event event) {
@@ -99,10 +99,10 @@ public final class Transcript implements Observer {
                 member.name() + " " + kind.name().toLowerCase(Locale.ROOT) + ": " + evidence.reason() + " (incarnation "
                         + member.incarnation()
                         + (evidence.receivedFrom() == null ? "" : ", from " + name(evidence.receivedFrom()))
-                        + (evidence.source().equals(member.name()) ? "" : ", accused by " + evidence.source())
+                        + (evidence.source().equals(member.name()) ? "" : ", reported by " + evidence.source())
                         + (evidence.confirmers().isEmpty() ? "" : ", confirmed by " + evidence.confirmers()) + ")";
             case Rumor rumor ->
-                "gets rumor " + rumor.id() + " of " + rumor.origin() + " from " + name(rumor.from()) + " after "
+                "receives rumor " + rumor.id() + " of " + rumor.origin() + " from " + name(rumor.from()) + " after "
                         + rumor.hops() + " hops";
             default -> EventText.of(event);
         };

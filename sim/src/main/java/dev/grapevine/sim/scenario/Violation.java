@@ -1,11 +1,11 @@
 package dev.grapevine.sim.scenario;
 
 /**
- * A rule that was broken.
+ * A violation of an invariant or expectation.
  *
  * @param invariant its name
- * @param atNanos when, virtual time
- * @param detail what happened instead
+ * @param atNanos the virtual time of the violation
+ * @param detail what was observed
  */
 public record Violation(String invariant, long atNanos, String detail) {
     @Override

@@ -13,87 +13,87 @@ import java.util.Collections;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Makes hosts write to replicated state, as a scenario says. Each {@link Workload} has its own random numbers. */
+/** Issues a scenario's writes to replicated state. Each {@link Workload} has its own generator. */
 final class WorkloadRunner {
-    private static final long LEAST_PAUSE_NANOS = 1_000_000;
+    private static final long MIN_INTERVAL_NANOS = 1_000_000;
 
     private final Simulation sim;
-    private final StateMetrics measures;
+    private final StateMetrics metrics;
     private final RandomGenerator waitRandom;
-    private final double awaits;
+    private final double awaitFraction;
 
-    /** @param awaits share of the writes whose author waits until all nodes have them */
-    WorkloadRunner(Simulation sim, StateMetrics measures, double awaits) {
-        this.awaits = awaits;
+    /** @param awaitFraction fraction of writes that wait for replication to all nodes */
+    WorkloadRunner(Simulation sim, StateMetrics metrics, double awaitFraction) {
+        this.awaitFraction = awaitFraction;
         this.sim = sim;
-        this.measures = measures;
+        this.metrics = metrics;
         waitRandom = Rng.generator(sim.seed() * 31 + 7);
-        measures.onWritten(this::written);
+        metrics.onWritten(this::onWritten);
     }
 
-    void arrange(Workload writing, int number) {
-        RandomGenerator random = Rng.generator(sim.seed() * 31 + number * 0x9E37_79B9L + 3);
-        sim.at(writing.atNanos(), () -> begin(writing, random));
+    void schedule(Workload workload, int index) {
+        RandomGenerator random = Rng.generator(sim.seed() * 31 + index * 0x9E37_79B9L + 3);
+        sim.at(workload.atNanos(), () -> begin(workload, random));
     }
 
-    private void begin(Workload writing, RandomGenerator random) {
+    private void begin(Workload workload, RandomGenerator random) {
         List<Host> hosts = new ArrayList<>();
         for (Host host : sim.hosts()) if (host.isUp()) hosts.add(host);
         Collections.shuffle(hosts, random);
-        hosts = List.copyOf(hosts.subList(0, Math.min(writing.hosts(), hosts.size())));
+        hosts = List.copyOf(hosts.subList(0, Math.min(workload.hosts(), hosts.size())));
         if (hosts.isEmpty()) return;
-        if (writing.forNanos() == 0) each(writing, hosts, 0, sim.nowNanos(), random);
-        else for (Host host : hosts) again(writing, host, sim.nowNanos() + writing.forNanos(), random);
+        if (workload.forNanos() == 0) writeAllKeys(workload, hosts, 0, sim.nowNanos(), random);
+        else for (Host host : hosts) writeRandomKeys(workload, host, sim.nowNanos() + workload.forNanos(), random);
     }
 
-    /** Writes every key once: each host writes its own facts, and the hosts take turns with shared keys. */
-    private void each(Workload writing, List<Host> hosts, int next, long began, RandomGenerator random) {
-        long all = writing.keys() * (writing.kind().equals("node-state") ? (long) hosts.size() : 1);
-        long passed = sim.nowNanos() - began;
-        long due = passed >= writing.overNanos() ? all : 1 + (long) ((double) all * passed / writing.overNanos());
-        int at = next;
-        for (; at < due; at++) write(writing, hosts.get(at % hosts.size()), at / (int) (all / writing.keys()), random);
-        int reached = at;
-        if (reached < all)
+    /** Writes every key once. Each host writes all of its own node state; shared keys are assigned round-robin. */
+    private void writeAllKeys(Workload workload, List<Host> hosts, int next, long startNanos, RandomGenerator random) {
+        long total = workload.keys() * (workload.kind().equals("node-state") ? (long) hosts.size() : 1);
+        long elapsed = sim.nowNanos() - startNanos;
+        long due = elapsed >= workload.overNanos() ? total : 1 + (long) ((double) total * elapsed / workload.overNanos());
+        int index = next;
+        for (; index < due; index++) write(workload, hosts.get(index % hosts.size()), index / (int) (total / workload.keys()), random);
+        int reached = index;
+        if (reached < total)
             after(
-                    Math.max(LEAST_PAUSE_NANOS, writing.overNanos() / all),
-                    () -> each(writing, hosts, reached, began, random));
+                    Math.max(MIN_INTERVAL_NANOS, workload.overNanos() / total),
+                    () -> writeAllKeys(workload, hosts, reached, startNanos, random));
     }
 
-    /** Writes random keys with random pauses until the end. */
-    private void again(Workload writing, Host host, long untilNanos, RandomGenerator random) {
-        after((long) (writing.everyNanos() * Rng.exponential(random)), () -> {
+    /** Writes random keys as a Poisson process until {@code untilNanos}. */
+    private void writeRandomKeys(Workload workload, Host host, long untilNanos, RandomGenerator random) {
+        after((long) (workload.everyNanos() * Rng.exponential(random)), () -> {
             if (sim.nowNanos() >= untilNanos) return;
-            write(writing, host, random.nextInt(writing.keys()), random);
-            again(writing, host, untilNanos, random);
+            write(workload, host, random.nextInt(workload.keys()), random);
+            writeRandomKeys(workload, host, untilNanos, random);
         });
     }
 
-    private void write(Workload writing, Host host, int number, RandomGenerator random) {
-        boolean removes = random.nextDouble() < writing.removals();
+    private void write(Workload workload, Host host, int index, RandomGenerator random) {
+        boolean deletes = random.nextDouble() < workload.deleteFraction();
         if (!host.isUp()) return;
-        String name = "k" + number;
-        if (writing.kind().equals("counter")) {
-            sim.command(host, new StateCommand.Increment(name, removes ? -1 : 1));
+        String name = "k" + index;
+        if (workload.kind().equals("counter")) {
+            sim.command(host, new StateCommand.Increment(name, deletes ? -1 : 1));
             return;
         }
-        StateKey key = switch (writing.kind()) {
+        StateKey key = switch (workload.kind()) {
             case "node-state" -> StateKey.nodeState(NodeFactory.name(host.index()), name);
             case "lww" -> StateKey.shared(Namespaces.lwwMap("x"), name);
             default -> StateKey.shared(Namespaces.multiValueMap("x"), name);
         };
-        byte[] value = new byte[writing.bytes()];
+        byte[] value = new byte[workload.bytes()];
         random.nextBytes(value);
-        boolean stamped = writing.kind().equals("lww");
-        sim.command(host, new StateCommand.Write(key, removes ? null : value, null, stamped));
+        boolean lww = workload.kind().equals("lww");
+        sim.command(host, new StateCommand.Write(key, deletes ? null : value, null, lww));
     }
 
-    private void written(Host host, LocalWrite update) {
-        if (awaits == 0 || waitRandom.nextDouble() >= awaits) return;
+    private void onWritten(Host host, LocalWrite update) {
+        if (awaitFraction == 0 || waitRandom.nextDouble() >= awaitFraction) return;
         after(0, () -> {
             if (!host.isUp()) return;
             var wait = new StateCommand.AwaitReplication(update, -1);
-            measures.awaits(host, update, sim.command(host, wait));
+            metrics.trackWait(host, update, sim.command(host, wait));
         });
     }
 

@@ -1,6 +1,6 @@
 /**
- * Scenarios: a cluster, a network, faults with their times, and the rules that must hold. They can be run, measured,
- * hunted for broken rules and shrunk.
+ * Scenarios: a cluster, a network, a fault schedule and invariants. This package runs and measures them, searches for
+ * failing seeds and shrinks failing runs.
  */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.sim.scenario;

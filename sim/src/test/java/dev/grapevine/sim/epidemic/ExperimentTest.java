@@ -1,5 +1,9 @@
 package dev.grapevine.sim.epidemic;
 
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.Arguments;
+import java.util.stream.Stream;
+import dev.grapevine.sim.TestRuns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -24,13 +28,14 @@ class ExperimentTest {
             Epidemic.of(1 << 20, exchange, 2).with(LinkReliability.withLoss(0.1)),
             Epidemic.of(3000, exchange, 1).with(Clock.POISSON)
         }) {
-            long hash = run(epidemic, 3, 1).hash();
-            assertThat(run(epidemic, 3, 2).hash()).isEqualTo(hash);
-            assertThat(run(epidemic, 3, 5).hash()).isEqualTo(hash);
+            int runs = epidemic.clock() == Clock.POISSON ? 3 : TestRuns.size(1, 3);
+            long hash = run(epidemic, runs, 1).hash();
+            assertThat(run(epidemic, runs, 2).hash()).isEqualTo(hash);
+            assertThat(run(epidemic, runs, 5).hash()).isEqualTo(hash);
         }
     }
 
-    /** Recorded once. If another JVM gives another value, runs can no longer be repeated from their seed. */
+    /** Golden values. If a JVM computes different ones, runs are no longer reproducible from their seed. */
     @Test
     void theHashIsTheSameOnEveryJvm() {
         assertThat(run(Epidemic.of(1 << 20, Exchange.PUSH_PULL, 1).with(LinkReliability.withLoss(0.05)), 2, 2)
@@ -44,32 +49,41 @@ class ExperimentTest {
     private static final long GOLDEN_BLOCKS = -7620698158578416808L;
     private static final long GOLDEN_POISSON = -3816209785013266977L;
 
+    static Stream<Arguments> samplingCases() {
+        return Stream.of(
+                        Arguments.of("push-pull", 1, 0.0),
+                        Arguments.of("push-pull", 2, 0.2),
+                        Arguments.of("pull", 3, 0.1),
+                        Arguments.of("push", 3, 0.3))
+                .limit(TestRuns.size(2, 4));
+    }
+
     @ParameterizedTest(name = "{0}, fanout {1}, loss {2}")
-    @CsvSource({"push-pull, 1, 0", "push-pull, 2, 0.2", "pull, 3, 0.1", "push, 3, 0.3"})
-    void drawingByNumberDrawingByBlockAndContactByContactAgree(String exchange, int fanout, double loss) {
+    @MethodSource("samplingCases")
+    void bulkBlockAndDirectSamplingAgree(String exchange, int fanout, double loss) {
         Epidemic epidemic = Epidemic.of(1 << 19, Exchange.of(exchange), fanout).with(LinkReliability.withLoss(loss));
         int runs = 6;
-        double[][] figures = new double[3][2];
+        double[][] means = new double[3][2];
         double[] squares = new double[3];
         try (WorkerPool workers = new WorkerPool(2)) {
             for (int run = 0; run < runs; run++) {
-                RunResult[] ways = {
+                RunResult[] results = {
                     BlockRounds.run(epidemic, 1, run, workers, 1.0 / 8, Experiment.Progress.NONE),
                     BlockRounds.run(epidemic, 2, run, workers, 0, Experiment.Progress.NONE),
                     DirectRounds.run(epidemic, 3, run)
                 };
-                for (int way = 0; way < ways.length; way++) {
-                    RunResult outcome = ways[way];
-                    figures[way][0] += outcome.meanReception() / runs;
-                    figures[way][1] += outcome.checkedPayloads() / (double) epidemic.nodes() / runs;
-                    squares[way] += outcome.meanReception() * outcome.meanReception() / runs;
+                for (int engine = 0; engine < results.length; engine++) {
+                    RunResult outcome = results[engine];
+                    means[engine][0] += outcome.meanReception() / runs;
+                    means[engine][1] += outcome.checkedPayloads() / (double) epidemic.nodes() / runs;
+                    squares[engine] += outcome.meanReception() * outcome.meanReception() / runs;
                 }
             }
         }
-        double sd = Math.sqrt(Math.max(1e-4, squares[2] - figures[2][0] * figures[2][0]));
-        for (int way = 0; way < 2; way++) {
-            assertThat(figures[way][0]).isCloseTo(figures[2][0], within(4 * sd * Math.sqrt(2.0 / runs)));
-            assertThat(figures[way][1]).isCloseTo(figures[2][1], within(0.05 * figures[2][1]));
+        double sd = Math.sqrt(Math.max(1e-4, squares[2] - means[2][0] * means[2][0]));
+        for (int engine = 0; engine < 2; engine++) {
+            assertThat(means[engine][0]).isCloseTo(means[2][0], within(4 * sd * Math.sqrt(2.0 / runs)));
+            assertThat(means[engine][1]).isCloseTo(means[2][1], within(0.05 * means[2][1]));
         }
     }
 
@@ -116,7 +130,7 @@ class ExperimentTest {
     }
 
     @Test
-    void contradictoryOptionsAreRefused() {
+    void invalidOptionsAreRejected() {
         Epidemic push = Epidemic.of(1001, Exchange.PUSH, 1);
         assertThatThrownBy(() -> new Experiment(push, new Dissemination.Flooding(5), 1, 1, 1))
                 .hasMessageContaining("graph");

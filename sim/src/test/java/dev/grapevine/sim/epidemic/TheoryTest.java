@@ -7,12 +7,12 @@ import org.junit.jupiter.api.Test;
 class TheoryTest {
 
     @Test
-    void figuresThatCannotBeComparedHaveAnotherExpectedValue() {
-        var labelled = Theory.references().stream()
+    void onlyAdjustedReferencesHaveADifferentExpectedValue() {
+        var adjusted = Theory.references().stream()
                 .filter(Theory.Reference::isAdjusted)
                 .toList();
-        assertThat(labelled).isNotEmpty().allMatch(r -> r.expected() != r.value());
-        assertThat(Theory.references().stream().filter(r -> !r.isAdjusted())).allMatch(r -> r.expected() == r.value());
+        assertThat(adjusted).isNotEmpty().allMatch(reference -> reference.expected() != reference.value());
+        assertThat(Theory.references().stream().filter(reference -> !reference.isAdjusted())).allMatch(reference -> reference.expected() == reference.value());
     }
 
     @Test

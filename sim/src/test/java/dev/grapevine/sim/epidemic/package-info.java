@@ -1,3 +1,3 @@
-/** Tests of the array engine, most of them against published or independently computed figures. */
+/** Tests of the epidemic engine, mostly against published or independently computed values. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.sim.epidemic;

@@ -20,15 +20,15 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Handmade recordings of a machine that counts, so that everything that can go wrong does. */
+/** Tests each way a replay can fail, using hand-built recordings of a summing machine. */
 class ReplayTest {
     record Settings(int first) {}
 
     record Add(long number) implements Command {}
 
-    record Run(Runnable what) implements Command {}
+    record Run(Runnable action) implements Command {}
 
-    /** Answers with the sum so far; refuses negative numbers with an exception; {@code step} is its defect. */
+    /** Returns the running sum and throws on negative numbers. A {@code step} other than 1 simulates a bug. */
     private static final class Sum implements Machine {
         private final long step;
         private long sum;
@@ -70,7 +70,7 @@ class ReplayTest {
         bytes.write(record.array(), record.arrayOffset() + record.position(), record.remaining());
     }
 
-    private void give(Command command) {
+    private void record(Command command) {
         Input input = new Input.CommandReceived(inputs, command);
         long now = 10 * inputs++;
         Effects effects = new Effects();
@@ -78,13 +78,13 @@ class ReplayTest {
         encoder.input(input, now);
         try {
             recorded.handle(input, now, effects);
-        } catch (RuntimeException fault) {
-            thrown = fault;
+        } catch (RuntimeException exception) {
+            thrown = exception;
         }
         put(encoder.result(effects, recorded.nextDeadlineNanos(), thrown));
     }
 
-    private void file(int segment) throws IOException {
+    private void writeSegment(int segment) throws IOException {
         Files.write(folder.resolve("00000" + segment + ".gvr"), bytes.toByteArray());
         bytes.reset();
     }
@@ -98,13 +98,13 @@ class ReplayTest {
     @Test
     void exceptionsAndSeveralFilesAreReplayedToo() throws IOException {
         header(0, 0);
-        give(new Add(5));
-        give(new Add(-1));
-        file(0);
+        record(new Add(5));
+        record(new Add(-1));
+        writeSegment(0);
         header(1, 2);
-        give(new Add(7));
+        record(new Add(7));
         put(encoder.end(3));
-        file(1);
+        writeSegment(1);
         Replay replay = replay(1);
         assertThat(replay.state()).isEqualTo(Replay.State.SAME);
         assertThat(replay.inputs()).isEqualTo(3);
@@ -112,39 +112,39 @@ class ReplayTest {
     }
 
     @Test
-    void theReplayEndsAtTheFirstDifferenceAndShowsIt() throws IOException {
+    void replayStopsAtTheFirstDivergence() throws IOException {
         header(0, 0);
-        give(new Add(0));
-        give(new Add(5));
-        give(new Add(5));
-        file(0);
+        record(new Add(0));
+        record(new Add(5));
+        record(new Add(5));
+        writeSegment(0);
         Replay replay = replay(2);
         assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
         assertThat(replay.inputs()).isEqualTo(2);
-        Divergence difference = replay.divergence();
-        assertThat(difference.input()).isEqualTo(1);
-        assertThat(difference.atNanos()).isEqualTo(10);
-        assertThat(difference.inputDescription()).isEqualTo("command Add");
-        assertThat(difference.detail()).isEqualTo("effect 1 of 1 is another one: answer command 1");
+        Divergence divergence = replay.divergence();
+        assertThat(divergence.input()).isEqualTo(1);
+        assertThat(divergence.atNanos()).isEqualTo(10);
+        assertThat(divergence.inputDescription()).isEqualTo("command Add");
+        assertThat(divergence.detail()).isEqualTo("effect 1 of 1 differs: complete command 1");
     }
 
     @Test
-    void aDifferentDeadlineIsADifference() throws IOException {
+    void aDifferentDeadlineIsADivergence() throws IOException {
         header(0, 0);
         encoder.input(new Input.Tick(), 0);
         put(encoder.result(new Effects(), 9, null));
-        file(0);
+        writeSegment(0);
         assertThat(replay(1).divergence().detail())
-                .isEqualTo("the next deadline is 0.000000000 s, recorded was 0.000000009 s");
+                .isEqualTo("the next deadline is 0.000000000 s, recorded: 0.000000009 s");
     }
 
     @Test
     void theReplayEndsAtAGapAndShowsItsSize() throws IOException {
         header(0, 0);
-        give(new Add(1));
+        record(new Add(1));
         put(encoder.gap(40));
-        give(new Add(1));
-        file(0);
+        record(new Add(1));
+        writeSegment(0);
         Replay replay = replay(1);
         assertThat(replay.state()).isEqualTo(Replay.State.INCOMPLETE);
         assertThat(replay.inputs()).isEqualTo(1);
@@ -154,9 +154,9 @@ class ReplayTest {
     @Test
     void aCommandThatCouldNotBeRecordedEndsTheReplay() throws IOException {
         header(0, 0);
-        give(new Add(1));
-        give(new Run(() -> {}));
-        file(0);
+        record(new Add(1));
+        record(new Run(() -> {}));
+        writeSegment(0);
         Replay replay = replay(1);
         assertThat(replay.state()).isEqualTo(Replay.State.INCOMPLETE);
         assertThat(replay.inputs()).isEqualTo(1);
@@ -164,31 +164,31 @@ class ReplayTest {
     }
 
     @Test
-    void filesThatDoNotFitTogetherAreRefused() throws IOException {
+    void inconsistentSegmentsAreRejected() throws IOException {
         header(0, 0);
-        give(new Add(1));
-        file(0);
+        record(new Add(1));
+        writeSegment(0);
         header(2, 5);
-        file(2);
+        writeSegment(2);
         assertThatThrownBy(() -> replay(1))
                 .isInstanceOf(RecordingException.class)
-                .hasMessageContaining("begins with input 5, and 1 should follow: a file is missing");
+                .hasMessageContaining("begins with input 5, expected 1: a segment is missing");
         Files.delete(folder.resolve("000002.gvr"));
-        Files.write(folder.resolve("000001.gvr"), new byte[] {'G', 'R', 'A'}); // it broke off at its start
+        Files.write(folder.resolve("000001.gvr"), new byte[] {'G', 'R', 'A'}); // truncated in its header
         assertThat(replay(1).state()).isEqualTo(Replay.State.SAME);
         header(0, 0);
         put(encoder.end(3));
-        file(0);
-        assertThatThrownBy(() -> replay(1)).hasMessageContaining("3 inputs were recorded, and 0 are here");
+        writeSegment(0);
+        assertThatThrownBy(() -> replay(1)).hasMessageContaining("3 inputs were recorded, but only 0 were read");
     }
 
     @Test
-    void aRecordingOfAnotherKindOfMachineIsRefusedByName() throws IOException {
+    void unknownMachineTypeIsRejected() throws IOException {
         header(0, 0);
-        file(0);
+        writeSegment(0);
         Entry.Header header = Recording.open(folder, KeyFinder.NONE).header();
         assertThatThrownBy(() -> NodeReplay.machine(header, KeyFinder.NONE))
                 .isInstanceOf(RecordingException.class)
-                .hasMessageContaining("a machine called sum");
+                .hasMessageContaining("unsupported machine type in recording: sum");
     }
 }

@@ -15,17 +15,17 @@ import org.junit.jupiter.api.Test;
 
 class EventTextTest {
     @Test
-    void bytesAreCountedAndNotNamedByTheirIdentity() {
+    void byteArraysArePrintedAsLengths() {
         byte[] bytes = new byte[3];
         PublisherId source = new PublisherId("news", "a", 1, Guarantee.FIFO, 60_000);
         assertThat(EventText.of(new StateEvent.Persist(
                         List.of(new StorageRecord(bytes, bytes), new StorageRecord(bytes, null)))))
-                .isEqualTo("stores 2 entries of state");
+                .isEqualTo("persists 2 state entries");
         assertThat(EventText.of(new TopicEvent.Delivered(source, 7, bytes, Address.loopback(1), 2, 0)))
-                .isEqualTo("gets message 7 of a on topic news after 2 hops, 3 bytes");
+                .isEqualTo("receives message 7 of a on topic news after 2 hops, 3 bytes");
         assertThat(EventText.of(new RequestReceived("a", 1, 1, 1, "price", "", bytes, 0)))
-                .isEqualTo("gets call price of a, 3 bytes");
+                .isEqualTo("receives request price from a, 3 bytes");
         assertThat(EventText.of(new QueryReceived("a", 1, "load", bytes, 0)))
-                .isEqualTo("gets query load of a, 3 bytes");
+                .isEqualTo("receives query load from a, 3 bytes");
     }
 }

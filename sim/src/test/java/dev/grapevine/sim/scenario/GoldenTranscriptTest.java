@@ -12,9 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares clusters with the transcripts in {@code src/test/resources/transcripts}, event by event, so that a change of
- * the protocol shows as a readable difference. After an intended change, {@code -Dgrapevine.golden=write} writes them
- * anew; check the difference before you commit it.
+ * Compares runs with the golden files in {@code src/test/resources/transcripts}, so that a protocol change shows up as
+ * a readable diff. After an intended change, regenerate them with {@code -Dgrapevine.golden=write} and review the diff.
  */
 class GoldenTranscriptTest {
     private static final Path FOLDER = Path.of("src", "test", "resources", "transcripts");
@@ -27,12 +26,12 @@ class GoldenTranscriptTest {
                 new ScenarioRun(Scenario.read(FOLDER.resolve(name + ".conf").toString(), 1, Map.of()));
         run.observe(new Transcript(lines::add, -1));
         run.run();
-        Path kept = FOLDER.resolve(name + ".txt");
-        // For the long ones only faults and events, not every packet.
+        Path golden = FOLDER.resolve(name + ".txt");
+        // The longer transcripts contain only faults and events, not packets.
         if (!name.equals("three-join")) lines.removeIf(line -> !line.contains(" ! ") && !line.contains(" * "));
-        if ("write".equals(System.getProperty("grapevine.golden"))) Files.write(kept, lines);
+        if ("write".equals(System.getProperty("grapevine.golden"))) Files.write(golden, lines);
         assertThat(lines)
-                .as("the transcript of %s has changed; if that is meant: -Dgrapevine.golden=write", name)
-                .isEqualTo(Files.readAllLines(kept));
+                .as("the transcript of %s has changed; if intended, run with -Dgrapevine.golden=write", name)
+                .isEqualTo(Files.readAllLines(golden));
     }
 }

@@ -1,5 +1,7 @@
 package dev.grapevine.sim.scenario;
 
+import java.util.stream.LongStream;
+import dev.grapevine.sim.TestRuns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,18 +46,18 @@ class ScenarioTest {
         assertThat(scenario.nodes()).isPositive();
     }
 
-    /** Seeds that once broke a rule. */
+    /** Regression seeds that once violated an invariant. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {284, 340, 549, 4554, 4599, 4621, 5083, 10889, 98413})
-    void theRulesForYearsHold(long seed) {
+    void yearsScenarioPassesOnRegressionSeeds(long seed) {
         assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations())
                 .isEmpty();
     }
 
-    /** On a busy computer a packet takes long, and no node may depend on a list that is still on its way. */
+    /** Under load, packets are slow, and joining must not depend on a member list that is still in flight. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void aHundredNodesThatStartTogetherFindEachOtherAlsoIfPacketsTakeLong(long seed) {
+    void joinStormConvergesWithHighLatency(long seed) {
         Map<String, String> slow = Map.of(
                 "nodes", "100",
                 "duration", "1s",
@@ -72,25 +74,25 @@ class ScenarioTest {
             delimiter = '|',
             value = {
                 "nodes = 3; nods = 4 | mine.conf:2: unknown key nods",
-                "nodes = 0 | mine.conf:1: nodes is 0: from 1 to 100000",
-                "nodes = [9, 3] | mine.conf:1: nodes is [9, 3]: a range is [least, most]",
-                "duration = 5 parsecs | mine.conf:1: duration is 5 parsecs, which is not a value of its kind, such as 250ms or 10s",
-                "faults = [{ kind = crahs }] | mine.conf:1: faults[0].kind is \"crahs\": one of crash",
-                "nodes = 3; faults = [{ kind = crash, hosts = 4 }] | mine.conf:2: faults[0].hosts is 4: there are only 3",
-                "duration = 5s; faults = [{ kind = crash, at = 9s }] | mine.conf:2: faults[0]: it would begin after the end",
-                "network { loss = 1.5 } | mine.conf:1: network.loss is 1.5: from 0 to 1",
+                "nodes = 0 | mine.conf:1: nodes must be between 1 and 100000: 0",
+                "nodes = [9, 3] | mine.conf:1: nodes must be a range [min, max]: [9, 3]",
+                "duration = 5 parsecs | mine.conf:1: duration has an invalid value: 5 parsecs, expected a duration such as 250ms or 10s",
+                "faults = [{ kind = crahs }] | mine.conf:1: faults[0].kind must be one of crash",
+                "nodes = 3; faults = [{ kind = crash, hosts = 4 }] | mine.conf:2: faults[0].hosts must not exceed the 3 nodes: 4",
+                "duration = 5s; faults = [{ kind = crash, at = 9s }] | mine.conf:2: faults[0]: 'at' must be before the end",
+                "network { loss = 1.5 } | mine.conf:1: network.loss must be between 0 and 1: 1.5",
                 "nodes = { | mine.conf:",
-                "clusters = 11 | mine.conf:1: clusters is 11: from 1 to 10",
-                "protocol = carrier-pigeon | mine.conf:1: protocol is \"carrier-pigeon\": one of native",
+                "clusters = 11 | mine.conf:1: clusters must be between 1 and 10: 11",
+                "protocol = carrier-pigeon | mine.conf:1: protocol must be one of native",
                 "settings { probes = 1s } | mine.conf:1: unknown key settings.probes",
                 "settings { probe-interval = 0 } | probeIntervalNanos must be positive",
-                "rumors { mode = shove } | mine.conf:1: rumors.mode is \"shove\"",
-                "faults = [{ kind = churn }] | mine.conf:1: faults[0]: churn needs for and every",
+                "rumors { mode = shove } | mine.conf:1: rumors.mode must be one of push, pull, push-pull: \"shove\"",
+                "faults = [{ kind = churn }] | mine.conf:1: faults[0]: churn requires a positive 'for' and interval",
                 "network { latency { model = matrix } } | mine.conf:1: network.latency.between must be rows",
                 "network { latency { model = matrix, between = [[1ms], [2ms]] } } | network.latency.between must be square",
-                "network { latency { model = matrix, between = [[far]] } } | network.latency.between holds far",
+                "network { latency { model = matrix, between = [[far]] } } | network.latency.between has an invalid duration: far",
             })
-    void aMistakeIsReportedInOneLineWithItsPlace(String text, String message) throws IOException {
+    void errorIsOneLineWithItsLocation(String text, String message) throws IOException {
         String source = file(text.replace("; ", "\n"));
         assertThatThrownBy(() -> Scenario.read(source, 1, Map.of()))
                 .isInstanceOf(ScenarioException.class)
@@ -103,38 +105,35 @@ class ScenarioTest {
     }
 
     @Test
-    void rangesAreDrawnFromTheSeedAndTheRestStaysWhenOneIsSet() {
-        Scenario one = Scenario.read("swarm", 1, Map.of());
-        assertThat(one.link).isEqualTo(Scenario.read("swarm", 1, Map.of()).link);
-        assertThat(one.link).isNotEqualTo(Scenario.read("swarm", 2, Map.of()).link);
+    void overridingOneRangeLeavesOtherSamplesUnchanged() {
+        Scenario scenario = Scenario.read("swarm", 1, Map.of());
+        assertThat(scenario.link).isEqualTo(Scenario.read("swarm", 1, Map.of()).link);
+        assertThat(scenario.link).isNotEqualTo(Scenario.read("swarm", 2, Map.of()).link);
         Scenario set = Scenario.read("swarm", 1, Map.of("network.loss", "0.5"));
-        assertThat(set.link.latency()).isEqualTo(one.link.latency());
+        assertThat(set.link.latency()).isEqualTo(scenario.link.latency());
     }
 
     @Test
-    void aCrashIsFoundByAllAndMeasured() throws IOException {
+    void crashIsDetectedByAllAndMeasured() throws IOException {
         String source = file("""
                 nodes = 20
                 duration = 30s
                 faults = [{ kind = power-off, at = 10s, hosts = 2 }]
                 expect { joined-within = 5s, converged-within = 15s, false-positives-by-healthy = 0 }
                 """);
-        ScenarioResult outcome = new ScenarioRun(Scenario.read(source, 3, Map.of())).run();
-        assertThat(outcome.violations()).isEmpty();
-        assertThat(outcome.metrics()).containsEntry("undetectedPairs", 0L);
-        assertThat(outcome.metrics().get("detectionPairsSeconds")).asString().contains("count=36");
+        ScenarioResult result = new ScenarioRun(Scenario.read(source, 3, Map.of())).run();
+        assertThat(result.violations()).isEmpty();
+        assertThat(result.metrics()).containsEntry("undetectedPairs", 0L);
+        assertThat(result.metrics().get("detectionPairsSeconds")).asString().contains("count=36");
     }
 
-    /**
-     * Newcomers know one address, which goes silent for good. Newcomers that know several, as operators configure them,
-     * get in.
-     */
+    /** A joining node fails if its only seed is permanently unreachable, and succeeds if it has several. */
     @ParameterizedTest
     @CsvSource({"1, false", "3, true"})
-    void newcomersNeedASeedThatStillAnswers(int seeds, boolean good) {
+    void joiningNeedsAReachableSeed(int seeds, boolean passes) {
         Map<String, String> small = Map.of("seeds", "" + seeds, "nodes", "2", "without", "[10, 11]");
         assertThat(new ScenarioRun(Scenario.read("swarm", 1258, small)).run().passed())
-                .isEqualTo(good);
+                .isEqualTo(passes);
     }
 
     @Test
@@ -164,14 +163,14 @@ class ScenarioTest {
     }
 
     @Test
-    void twoClustersNeverMixThoughAddressesAndSeedsDo() {
-        ScenarioResult outcome = new ScenarioRun(Scenario.read("two-clusters", 2, Map.of())).run();
-        assertThat(outcome.violations()).isEmpty();
-        assertThat((Double) outcome.metrics().get("convergedSeconds")).isNotNegative();
+    void clustersStayIsolatedDespiteSwappedAddressesAndSeeds() {
+        ScenarioResult result = new ScenarioRun(Scenario.read("two-clusters", 2, Map.of())).run();
+        assertThat(result.violations()).isEmpty();
+        assertThat((Double) result.metrics().get("convergedSeconds")).isNotNegative();
     }
 
     @Test
-    void aLiveMemberInReachThatIsHeldFailedForTooLongIsABreach() throws IOException {
+    void reachableMemberConsideredFailedTooLongIsAViolation() throws IOException {
         String source = file("""
                 nodes = 8
                 duration = 60s
@@ -181,22 +180,22 @@ class ScenarioTest {
         ScenarioResult strict = new ScenarioRun(Scenario.read(source, 1, Map.of())).run();
         assertThat(strict.violations())
                 .isNotEmpty()
-                .allMatch(breach -> breach.invariant().equals("failed-at-most"));
-        // While the node is mute, no other can know better. Once it sends again, they must accept it again.
-        assertThat(strict.violations()).allMatch(breach -> breach.atNanos() >= 30_000_000_000L);
-        Map<String, String> patient = Map.of("expect.failed-at-most", "20s");
-        assertThat(new ScenarioRun(Scenario.read(source, 1, patient)).run().violations())
+                .allMatch(violation -> violation.invariant().equals("failed-at-most"));
+        // While the node's packets are dropped, the failure declaration is correct. Afterwards it must be revoked.
+        assertThat(strict.violations()).allMatch(violation -> violation.atNanos() >= 30_000_000_000L);
+        Map<String, String> lenient = Map.of("expect.failed-at-most", "20s");
+        assertThat(new ScenarioRun(Scenario.read(source, 1, lenient)).run().violations())
                 .isEmpty();
         assertThat(strict.metrics().get("silentFirstSeconds")).asString().contains("count=1");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {15, 50, 100})
-    void nobodyFailsBecauseItsMachineIsOverloaded(int percent) {
+    void cpuStarvationCausesNoFalsePositives(int percent) {
         String starved = "[{ kind = starve, at = 15s, for = 1m, hosts = \"%d%%\" }]".formatted(percent);
-        Map<String, String> some = Map.of("nodes", "20", "duration", "90s", "faults", starved);
-        for (long seed = 1; seed <= 3; seed++)
-            assertThat(new ScenarioRun(Scenario.read("overload", seed, some))
+        Map<String, String> overrides = Map.of("nodes", "20", "duration", "90s", "faults", starved);
+        for (long seed = 1; seed <= TestRuns.size(1, 3); seed++)
+            assertThat(new ScenarioRun(Scenario.read("overload", seed, overrides))
                             .run()
                             .violations())
                     .as("seed %d", seed)
@@ -215,7 +214,7 @@ class ScenarioTest {
         long crashes = lines.stream().filter(line -> line.endsWith("! crashes")).count();
         assertThat(crashes).isBetween(3L, 25L);
         assertThat(lines.stream()
-                        .filter(line -> line.endsWith("! starts again"))
+                        .filter(line -> line.endsWith("! restarts"))
                         .count())
                 .isEqualTo(crashes);
     }
@@ -228,22 +227,22 @@ class ScenarioTest {
                 faults = [{ kind = partition, at = 5s, for = 6s, one-way = true }]
                 """);
         List<String> lost =
-                transcript(source).stream().filter(line -> line.endsWith("CUT")).toList();
+                transcript(source).stream().filter(line -> line.endsWith("PARTITION")).toList();
         assertThat(lost).isNotEmpty().allMatch(line -> line.contains(" n0 ") || line.contains(" n1 "));
     }
 
     @Test
-    void aFaultWithAChanceIsThereForSomeSeedsOnly() throws IOException {
+    void faultWithAChanceOccursForSomeSeeds() throws IOException {
         String source = file("faults = [{ kind = crash, at = 1s, chance = 0.5 }]");
-        long there = java.util.stream.LongStream.range(0, 100)
+        long occurrences = LongStream.range(0, 100)
                 .map(seed -> Scenario.read(source, seed, Map.of()).faults.size())
                 .sum();
-        assertThat(there).isBetween(30L, 70L);
+        assertThat(occurrences).isBetween(30L, 70L);
     }
 
     @Test
-    void aHuntNamesTheSeedOfAMachineThatHangs() throws Exception {
-        // With a patience of 0 ms every run seems to hang.
+    void seedSearchReportsAHungMachine() throws Exception {
+        // With a timeout of 0 ms, every run appears to hang.
         SeedSearch.Counterexample found =
                 new SeedSearch("swarm", Map.of(), 0).run(7, 1, 1, new AtomicBoolean(), done -> {});
         assertThat(found).isNotNull();
@@ -261,7 +260,7 @@ class ScenarioTest {
     }
 
     @Test
-    void aBrokenRuleIsFoundAndMadeSmall() throws Exception {
+    void seedSearchFindsAndShrinksAViolation() throws Exception {
         String source = file("""
                 nodes = 16
                 duration = 40s
@@ -272,8 +271,8 @@ class ScenarioTest {
                 ]
                 expect { detect-median = 500ms }
                 """);
-        SeedSearch hunt = new SeedSearch(source, Map.of());
-        SeedSearch.Counterexample found = hunt.run(1, 4, 2, new AtomicBoolean(), done -> {});
+        SeedSearch search = new SeedSearch(source, Map.of());
+        SeedSearch.Counterexample found = search.run(1, 4, 2, new AtomicBoolean(), done -> {});
         assertThat(found).isNotNull();
         assertThat(found.seed()).isEqualTo(1);
         assertThat(found.settings()).containsEntry("without", "[0, 2]");
@@ -299,7 +298,7 @@ class ScenarioTest {
     }
 
     @Test
-    void anOrdinaryHourLeavesNothingBehind() throws IOException {
+    void anOrdinaryHourLeaksNoMemoryOrTraffic() throws IOException {
         String source = file("""
                 nodes = 5
                 join-by-name = 1
@@ -320,7 +319,7 @@ class ScenarioTest {
     }
 
     @Test
-    void answersThatArriveTwiceDoNotMakeANodeSpin() throws IOException {
+    void duplicatedPacketsCauseNoLivelock() throws IOException {
         String source = file("""
                 nodes = 20
                 duration = 40s
@@ -328,9 +327,9 @@ class ScenarioTest {
                 faults = [{ kind = lose-sent, at = 10s, hosts = 3, loss = 0.8 }]
                 """);
         ScenarioRun run = new ScenarioRun(Scenario.read(source, 1, Map.of()));
-        ScenarioResult outcome = run.run();
-        assertThat(outcome.events()).isLessThan(100_000);
-        assertThat(outcome.violations()).isEmpty();
+        ScenarioResult result = run.run();
+        assertThat(result.events()).isLessThan(100_000);
+        assertThat(result.violations()).isEmpty();
     }
 
     @Test
@@ -345,5 +344,21 @@ class ScenarioTest {
         run.observe(new Transcript(lines::add, -1));
         run.run();
         return lines;
+    }
+
+    static LongStream searchSeeds() {
+        return TestRuns.seeds(1, 1, 100);
+    }
+
+    @ParameterizedTest(name = "-Dgrapevine.seed={0}")
+    @MethodSource("searchSeeds")
+    void invariantsHoldUnderRandomFaults(long seed) {
+        assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations()).isEmpty();
+    }
+
+    @Test
+    void renamedKeysKeepTheirSalts() {
+        assertThat(SeedSalts.of("faults[0].max-pause")).isEqualTo("faults[0].longest".hashCode());
+        assertThat(SeedSalts.of("nodes")).isEqualTo("nodes".hashCode());
     }
 }

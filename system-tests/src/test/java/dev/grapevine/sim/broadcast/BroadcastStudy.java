@@ -1,5 +1,6 @@
 package dev.grapevine.sim.broadcast;
 
+import java.util.Arrays;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.topic.PublisherId;
 import java.util.ArrayList;
@@ -9,12 +10,12 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 
 /**
- * Compares ways to broadcast in the settings of the papers (Leitão, Pereira, Rodrigues, DSN and SRDS 2007: 10,000
- * nodes, active views of 5, passive views of 30): eager push to random members, a flood over HyParView, Plumtree over
+ * Compares broadcast protocols in the papers' setting (Leitão, Pereira, Rodrigues, DSN and SRDS 2007: 10,000 nodes,
+ * active views of 5, passive views of 30): eager push to random members, flooding over HyParView, Plumtree over
  * HyParView, and Grapevine's topics over rings.
  *
  * @param nodes {@code 100..1000000}
- * @param messages averaged for each way, {@code 1..1000}
+ * @param messages the number of messages averaged per protocol, {@code 1..1000}
  */
 public record BroadcastStudy(int nodes, int messages, long seed) {
     private static final long MS = 1_000_000;
@@ -24,19 +25,19 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
 
     public BroadcastStudy {
         if (nodes < 100 || nodes > 1_000_000)
-            throw new IllegalArgumentException("nodes " + nodes + " is not in 100..1000000");
+            throw new IllegalArgumentException("nodes must be in 100..1000000: " + nodes);
         if (messages < 1 || messages > 1_000)
-            throw new IllegalArgumentException("messages " + messages + " is not in 1..1000");
+            throw new IllegalArgumentException("messages must be in 1..1000: " + messages);
     }
 
     /**
-     * The cost of one way to broadcast.
+     * The cost of one broadcast protocol.
      *
-     * @param redundancy payloads per delivery beyond the one that is needed (relative message redundancy)
-     * @param lastHop of a message, on average
-     * @param published the papers' figures for 10,000 nodes, empty if there are none
+     * @param redundancy relative message redundancy: payloads per delivery, minus one
+     * @param lastHop mean last delivery hop
+     * @param published the papers' values for 10,000 nodes, or empty
      */
-    public record Way(
+    public record ProtocolCost(
             String name,
             double coverage,
             double redundancy,
@@ -44,21 +45,21 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
             double lastHop,
             double meanHops,
             String published) {
-        private static Way of(String name, List<Reach> reaches, String published) {
+        private static ProtocolCost stream(String name, List<BroadcastResult> results, String published) {
             double coverage = 0;
             double payloads = 0;
             double control = 0;
             double lastHop = 0;
             double meanHops = 0;
-            for (Reach reach : reaches) {
-                coverage += reach.coverage();
-                payloads += reach.payloadsPerDelivery() - 1;
-                control += reach.controlPerDelivery();
-                lastHop += reach.lastHop();
-                meanHops += reach.meanHops();
+            for (BroadcastResult result : results) {
+                coverage += result.coverage();
+                payloads += result.payloadsPerDelivery() - 1;
+                control += result.controlPerDelivery();
+                lastHop += result.lastHop();
+                meanHops += result.meanHops();
             }
-            int count = reaches.size();
-            return new Way(
+            int count = results.size();
+            return new ProtocolCost(
                     name,
                     coverage / count,
                     payloads / count,
@@ -70,14 +71,14 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
     }
 
     /**
-     * The effect of a crash of many nodes at once: shares of the survivors that receive a message.
+     * The fraction of survivors that receive a message after a mass crash.
      *
-     * @param before a flood over the old links
-     * @param expected the same by theory, for a random overlay of this degree
-     * @param reacted a flood after every survivor found and replaced its broken links
-     * @param cycles a flood two membership cycles later
-     * @param tree the first message of Plumtree right after the reaction
-     * @param topicsAtOnce a message on a topic within 2.5 s, before the crash is detected
+     * @param before flooding over the old links
+     * @param expected the theoretical value of {@code before} for a random overlay of this degree
+     * @param reacted flooding after every survivor has replaced its broken links
+     * @param cycles flooding two membership cycles later
+     * @param tree the first Plumtree message after the links were replaced
+     * @param topicsBeforeDetection a topic message within 2.5 s, before the crash is detected
      * @param topics the same message after the crash is detected
      */
     public record Crash(
@@ -87,14 +88,14 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
             double reacted,
             double cycles,
             double tree,
-            double topicsAtOnce,
+            double topicsBeforeDetection,
             double topics) {}
 
     /**
-     * A flood of messages on topics.
+     * The result of a throughput run on topics.
      *
-     * @param perSecond published by all publishers together
-     * @param deliveries counted; compare with {@code expected}
+     * @param perSecond the total publish rate
+     * @param deliveries the observed count; compare with {@code expected}
      */
     public record Storm(
             int nodes,
@@ -107,11 +108,11 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
             double sent,
             double p50Millis,
             double p99Millis,
-            int broken,
+            int violations,
             double wallSeconds) {}
 
-    private RandomGenerator random(int of) {
-        return RandomGeneratorFactory.of("L64X128MixRandom").create(seed * 31 + of);
+    private RandomGenerator random(int stream) {
+        return RandomGeneratorFactory.of("L64X128MixRandom").create(seed * 31 + stream);
     }
 
     private PartialViews views() {
@@ -121,74 +122,74 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
     }
 
     /** Measures the cost of each protocol. {@code listener} receives each result when it is done. */
-    public List<Way> ways(Consumer<Way> listener) {
-        List<Way> ways = new ArrayList<>();
+    public List<ProtocolCost> costs(Consumer<ProtocolCost> listener) {
+        List<ProtocolCost> costs = new ArrayList<>();
         PartialViews views = views();
         RandomGenerator random = random(1);
-        int enough = (int) Math.ceil(Math.log(nodes)) + 5; // reaches all with a chance of 0.993
-        for (int fanout : new int[] {4, enough}) {
-            List<Reach> reaches = new ArrayList<>();
-            for (int i = 0; i < messages; i++) reaches.add(Reach.push(views, random.nextInt(nodes), fanout, random));
+        int logFanout = (int) Math.ceil(Math.log(nodes)) + 5; // reaches all with a chance of 0.993
+        for (int fanout : new int[] {4, logFanout}) {
+            List<BroadcastResult> results = new ArrayList<>();
+            for (int i = 0; i < messages; i++) results.add(BroadcastResult.push(views, random.nextInt(nodes), fanout, random));
             add(
-                    ways,
-                    Way.of("push to " + fanout + " random members", reaches, fanout == 4 ? "coverage .980" : ""),
+                    costs,
+                    ProtocolCost.stream("push to " + fanout + " random members", results, fanout == 4 ? "coverage .980" : ""),
                     listener);
         }
-        List<Reach> floods = new ArrayList<>();
-        for (int i = 0; i < messages; i++) floods.add(Reach.flood(views, random.nextInt(nodes)));
-        add(ways, Way.of("flood over HyParView", floods, "redundancy 3, last hop 9.0"), listener);
+        List<BroadcastResult> floods = new ArrayList<>();
+        for (int i = 0; i < messages; i++) floods.add(BroadcastResult.flood(views, random.nextInt(nodes)));
+        add(costs, ProtocolCost.stream("flood over HyParView", floods, "redundancy 3, last hop 9.0"), listener);
         Plumtree single = new Plumtree(views, seed);
-        add(ways, Way.of("Plumtree, one sender", tree(single, random, 1), "redundancy 0, control 3.0"), listener);
+        add(costs, ProtocolCost.stream("Plumtree, one sender", tree(single, random, 1), "redundancy 0, control 3.0"), listener);
         Plumtree shared = new Plumtree(views, seed);
         add(
-                ways,
-                Way.of("Plumtree, " + SENDERS + " senders", tree(shared, random, SENDERS), "redundancy 0, control 3.9"),
+                costs,
+                ProtocolCost.stream("Plumtree, " + SENDERS + " senders", tree(shared, random, SENDERS), "redundancy 0, control 3.9"),
                 listener);
-        add(ways, topics("topics, one publisher", 1), listener);
-        add(ways, topics("topics, " + SENDERS + " publishers", SENDERS), listener);
-        return ways;
+        add(costs, topics("topics, one publisher", 1), listener);
+        add(costs, topics("topics, " + SENDERS + " publishers", SENDERS), listener);
+        return costs;
     }
 
-    private static void add(List<Way> ways, Way way, Consumer<Way> listener) {
-        ways.add(way);
-        listener.accept(way);
+    private static void add(List<ProtocolCost> costs, ProtocolCost cost, Consumer<ProtocolCost> listener) {
+        costs.add(cost);
+        listener.accept(cost);
     }
 
-    private List<Reach> tree(Plumtree swarm, RandomGenerator random, int senders) {
+    private List<BroadcastResult> tree(Plumtree cluster, RandomGenerator random, int senders) {
         int[] from = new int[senders];
         for (int i = 0; i < senders; i++) from[i] = random.nextInt(nodes);
-        for (int i = 0; i < 10 * senders; i++) swarm.broadcast(from[i % senders]);
-        List<Reach> reaches = new ArrayList<>();
-        for (int i = 0; i < messages; i++) reaches.add(swarm.broadcast(from[i % senders]));
-        return reaches;
+        for (int i = 0; i < 10 * senders; i++) cluster.broadcast(from[i % senders]);
+        List<BroadcastResult> results = new ArrayList<>();
+        for (int i = 0; i < messages; i++) results.add(cluster.broadcast(from[i % senders]));
+        return results;
     }
 
-    private TopicCluster swarm(int size) {
+    private TopicCluster cluster(int size) {
         return new TopicCluster(size, seed);
     }
 
-    private Way topics(String name, int publishers) {
-        TopicCluster swarm = swarm(nodes);
+    private ProtocolCost topics(String name, int publishers) {
+        TopicCluster cluster = cluster(nodes);
         for (int i = 0; i < 3 * publishers; i++) {
-            swarm.publish(i % publishers, Guarantee.RELIABLE, new byte[16]);
-            swarm.run(200 * MS);
+            cluster.publish(i % publishers, Guarantee.RELIABLE, new byte[16]);
+            cluster.run(200 * MS);
         }
-        swarm.run(3 * SECOND);
-        List<Reach> reaches = new ArrayList<>();
+        cluster.run(3 * SECOND);
+        List<BroadcastResult> results = new ArrayList<>();
         for (int i = 0; i < messages; i++) {
-            swarm.reset();
-            swarm.publish(i % publishers, Guarantee.RELIABLE, new byte[16]);
-            swarm.run(SECOND);
-            TopicCluster.Measures measures = swarm.measures();
-            reaches.add(new Reach(
+            cluster.reset();
+            cluster.publish(i % publishers, Guarantee.RELIABLE, new byte[16]);
+            cluster.run(SECOND);
+            TopicCluster.Metrics metrics = cluster.metrics();
+            results.add(new BroadcastResult(
                     nodes,
-                    (int) measures.deliveries() + 1,
-                    measures.payloadsSent(),
-                    measures.controlSent(),
-                    measures.lastHop(),
-                    measures.hops()));
+                    (int) metrics.deliveries() + 1,
+                    metrics.payloadsSent(),
+                    metrics.controlSent(),
+                    metrics.lastHop(),
+                    metrics.hops()));
         }
-        return Way.of(name, reaches, "");
+        return ProtocolCost.stream(name, results, "");
     }
 
     /** Measures the effect when {@code percent} of the nodes stop at once. */
@@ -200,46 +201,46 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
         for (int i = 0; i < 5; i++) tree.broadcast(0);
         views.crash(victims);
         double before = flood(views);
-        views.react();
+        views.repairLinks();
         double reacted = flood(views);
         tree.relink();
         double first = tree.broadcast(0).coverage();
         views.cycle();
         views.cycle();
         double cycles = flood(views);
-        TopicCluster swarm = swarm(nodes);
+        TopicCluster cluster = cluster(nodes);
         for (int i = 0; i < 5; i++) {
-            swarm.publish(0, Guarantee.RELIABLE, new byte[16]);
-            swarm.run(200 * MS);
+            cluster.publish(0, Guarantee.RELIABLE, new byte[16]);
+            cluster.run(200 * MS);
         }
-        List<Integer> gone = new ArrayList<>();
-        for (int victim : victims) gone.add(victim);
-        swarm.crash(gone);
-        swarm.publish(0, Guarantee.RELIABLE, new byte[16]);
-        swarm.run(2_500 * MS);
-        double atOnce = received(swarm, 6);
-        swarm.run(10 * SECOND);
+        List<Integer> crashed = new ArrayList<>();
+        for (int victim : victims) crashed.add(victim);
+        cluster.crash(crashed);
+        cluster.publish(0, Guarantee.RELIABLE, new byte[16]);
+        cluster.run(2_500 * MS);
+        double beforeDetection = received(cluster, 6);
+        cluster.run(10 * SECOND);
         return new Crash(
-                percent, before, expected(percent / 100.0), reacted, cycles, first, atOnce, received(swarm, 6));
+                percent, before, expected(percent / 100.0), reacted, cycles, first, beforeDetection, received(cluster, 6));
     }
 
     /**
-     * The shares of HyParView's survivors that a flood reaches: before any reaction, after it, and after each of two
-     * cycles.
+     * Returns the fraction of HyParView's survivors that a flood reaches: before link repair, after it, and after each
+     * of two cycles.
      */
     public double[] views(int percent) {
         PartialViews views = new PartialViews(nodes, seed);
         for (int i = 0; i < 10; i++) views.cycle();
-        double[] shares = new double[4];
+        double[] coverage = new double[4];
         views.crash(victims(percent, random(100 + percent)));
-        shares[0] = flood(views);
-        views.react();
-        shares[1] = flood(views);
+        coverage[0] = flood(views);
+        views.repairLinks();
+        coverage[1] = flood(views);
         views.cycle();
-        shares[2] = flood(views);
+        coverage[2] = flood(views);
         views.cycle();
-        shares[3] = flood(views);
-        return shares;
+        coverage[3] = flood(views);
+        return coverage;
     }
 
     private int[] victims(int percent, RandomGenerator random) {
@@ -252,16 +253,16 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
             order[i] = order[other];
             order[other] = swapped;
         }
-        return java.util.Arrays.copyOf(order, count);
+        return Arrays.copyOf(order, count);
     }
 
-    // Starts from several survivors and takes the best, so that one that is cut off by chance does not decide.
+    // Returns the best coverage from several survivors, so that a single isolated source does not skew the result.
     private static double flood(PartialViews views) {
         double best = 0;
         for (int node = 0, tries = 0; node < views.size() && tries < 20; node++) {
             if (views.isDown(node)) continue;
             tries++;
-            best = Math.max(best, Reach.flood(views, node).coverage());
+            best = Math.max(best, BroadcastResult.flood(views, node).coverage());
         }
         return best;
     }
@@ -273,39 +274,39 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
         return Math.max(0, 1 - Math.pow(unreached, 5));
     }
 
-    private static double received(TopicCluster swarm, long sequence) {
-        PublisherId source = swarm.sources().iterator().next();
-        int living = 0;
+    private static double received(TopicCluster cluster, long sequence) {
+        PublisherId source = cluster.publishers().iterator().next();
+        int live = 0;
         int received = 0;
-        for (int i = 1; i < swarm.size(); i++) {
-            if (swarm.isDown(i)) continue;
-            living++;
-            if (swarm.deliveries(i, source).contains(sequence)) received++;
+        for (int i = 1; i < cluster.size(); i++) {
+            if (cluster.isDown(i)) continue;
+            live++;
+            if (cluster.deliveries(i, source).contains(sequence)) received++;
         }
-        return living == 0 ? 1 : received / (double) living;
+        return live == 0 ? 1 : received / (double) live;
     }
 
     /**
-     * Separates half of {@code size} nodes for half a minute while both sides publish. Returns the seconds from the
-     * heal until all have everything.
+     * Partitions {@code size} nodes in half for 30 s while both sides publish. Returns the seconds from healing to
+     * complete delivery.
      */
     public double partition(int size) {
-        TopicCluster swarm = swarm(size);
-        swarm.publish(0, Guarantee.RELIABLE, new byte[16]);
-        swarm.run(SECOND);
-        swarm.partition(size / 2);
+        TopicCluster cluster = cluster(size);
+        cluster.publish(0, Guarantee.RELIABLE, new byte[16]);
+        cluster.run(SECOND);
+        cluster.partition(size / 2);
         for (int i = 0; i < 60; i++) {
-            swarm.publish(i % 2 == 0 ? 0 : size - 1, Guarantee.RELIABLE, new byte[16]);
-            swarm.run(500 * MS);
+            cluster.publish(i % 2 == 0 ? 0 : size - 1, Guarantee.RELIABLE, new byte[16]);
+            cluster.run(500 * MS);
         }
-        swarm.partition(0);
-        long healed = swarm.nowNanos();
-        while (swarm.nowNanos() - healed < 60 * SECOND) {
-            boolean whole = true;
-            for (PublisherId source : swarm.sources())
-                whole &= swarm.broken(source).isEmpty();
-            if (whole) return (swarm.nowNanos() - healed) / 1e9;
-            swarm.run(100 * MS);
+        cluster.partition(0);
+        long healed = cluster.nowNanos();
+        while (cluster.nowNanos() - healed < 60 * SECOND) {
+            boolean complete = true;
+            for (PublisherId source : cluster.publishers())
+                complete &= cluster.violations(source).isEmpty();
+            if (complete) return (cluster.nowNanos() - healed) / 1e9;
+            cluster.run(100 * MS);
         }
         return Double.POSITIVE_INFINITY;
     }
@@ -315,33 +316,33 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
      * after the last, every node must have all.
      */
     public Storm storm(int size, int publishers, int perSecond, double seconds) {
-        long began = System.nanoTime();
-        TopicCluster swarm = swarm(size);
-        for (int i = 0; i < publishers; i++) swarm.publish(i, Guarantee.FIFO, new byte[16]);
-        swarm.run(SECOND);
-        swarm.reset();
+        long startNanos = System.nanoTime();
+        TopicCluster cluster = cluster(size);
+        for (int i = 0; i < publishers; i++) cluster.publish(i, Guarantee.FIFO, new byte[16]);
+        cluster.run(SECOND);
+        cluster.reset();
         long published = (long) (perSecond * seconds);
         for (long i = 0; i < published; i++) {
-            swarm.publish((int) (i % publishers), Guarantee.FIFO, new byte[100]);
-            swarm.run(SECOND / perSecond);
+            cluster.publish((int) (i % publishers), Guarantee.FIFO, new byte[100]);
+            cluster.run(SECOND / perSecond);
         }
-        swarm.run(5 * SECOND);
-        int broken = 0;
-        for (PublisherId source : swarm.sources())
-            broken += swarm.broken(source).size();
-        TopicCluster.Measures measures = swarm.measures();
+        cluster.run(5 * SECOND);
+        int violations = 0;
+        for (PublisherId source : cluster.publishers())
+            violations += cluster.violations(source).size();
+        TopicCluster.Metrics metrics = cluster.metrics();
         return new Storm(
                 size,
                 publishers,
                 perSecond,
                 published,
-                measures.deliveries(),
+                metrics.deliveries(),
                 published * (size - 1),
-                measures.receivedPerDelivery(),
-                measures.sentPerDelivery(),
-                measures.latencyMillis(0.5),
-                measures.latencyMillis(0.99),
-                broken,
-                (System.nanoTime() - began) / 1e9);
+                metrics.receivedPerDelivery(),
+                metrics.sentPerDelivery(),
+                metrics.latencyMillis(0.5),
+                metrics.latencyMillis(0.99),
+                violations,
+                (System.nanoTime() - startNanos) / 1e9);
     }
 }

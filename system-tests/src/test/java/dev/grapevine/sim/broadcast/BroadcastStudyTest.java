@@ -8,26 +8,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares the ways to broadcast, in a tenth of the papers' size. */
+/**
+ * Compares the broadcast protocols at a tenth of the papers' cluster size. {@link BroadcastStudyIT} runs the full size.
+ */
 class BroadcastStudyTest {
     private static final BroadcastStudy STUDY = new BroadcastStudy(1_000, 6, 3);
 
     @Test
     void eachProtocolCostsWhatItsPaperSays() {
-        List<BroadcastStudy.Way> ways = STUDY.ways(way -> {});
-        BroadcastStudy.Way push = ways.get(0);
+        List<BroadcastStudy.ProtocolCost> costs = STUDY.costs(cost -> {});
+        BroadcastStudy.ProtocolCost push = costs.get(0);
         assertThat(push.coverage()).isCloseTo(0.980, within(0.01)); // 1 - s, s = e^(-4 (1 - s))
-        assertThat(ways.get(1).coverage()).isGreaterThan(0.999);
-        BroadcastStudy.Way flood = ways.get(2);
+        assertThat(costs.get(1).coverage()).isGreaterThan(0.999);
+        BroadcastStudy.ProtocolCost flood = costs.get(2);
         assertThat(flood.coverage()).isEqualTo(1);
         assertThat(flood.redundancy()).isCloseTo(3, within(0.05));
-        for (BroadcastStudy.Way tree : ways.subList(3, 7)) {
+        for (BroadcastStudy.ProtocolCost tree : costs.subList(3, 7)) {
             assertThat(tree.coverage()).as(tree.name()).isEqualTo(1);
             assertThat(tree.redundancy()).as(tree.name()).isBetween(0.0, 0.01);
         }
-        assertThat(ways.get(3).control()).isCloseTo(3, within(0.2));
-        assertThat(ways.get(5).lastHop()).isLessThanOrEqualTo(flood.lastHop() + 1);
-        assertThat(ways.get(6).lastHop()).isLessThanOrEqualTo(flood.lastHop() + 1);
+        assertThat(costs.get(3).control()).isCloseTo(3, within(0.2));
+        assertThat(costs.get(5).lastHop()).isLessThanOrEqualTo(flood.lastHop() + 1);
+        assertThat(costs.get(6).lastHop()).isLessThanOrEqualTo(flood.lastHop() + 1);
     }
 
     @ParameterizedTest(name = "{0} % stop at once")
@@ -47,7 +49,7 @@ class BroadcastStudyTest {
     @Test
     void aStormOfMessagesArrivesInOrderAndOnce() {
         BroadcastStudy.Storm storm = STUDY.storm(20, 5, 10_000, 0.3);
-        assertThat(storm.broken()).isZero();
+        assertThat(storm.violations()).isZero();
         assertThat(storm.deliveries()).isEqualTo(storm.expected());
         assertThat(storm.received()).isLessThan(1.01);
     }

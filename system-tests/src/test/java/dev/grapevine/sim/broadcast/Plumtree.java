@@ -11,16 +11,15 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Epidemic broadcast trees (Leitão, Pereira, Rodrigues, SRDS 2007) over the links of {@link PartialViews}, with one tree
- * for all senders. Payloads flow along the tree; the other links carry announcements. A link that brings a payload twice
- * leaves the tree. If an announced payload does not come, the node requests it from the announcer, and that link joins the
- * tree. Each message takes a hop's time and up to a tenth more.
+ * Plumtree (Leitão, Pereira, Rodrigues, SRDS 2007) over {@link PartialViews}, with one tree shared by all senders.
+ * Eager links carry payloads and lazy links carry announcements (IHAVE). A duplicate payload prunes its link; a payload
+ * that is announced but missing grafts the announcer's link. Each message takes one hop time plus up to 10 % jitter.
  */
 public final class Plumtree {
     private static final long HOP = 1_000;
-    private static final long PATIENCE = 20 * HOP; // for an announced payload
-    private static final long NEXT_PATIENCE = 4 * HOP;
-    private static final int SAVED_HOPS = 7; // for which a link replaces another: the paper's figure for many senders
+    private static final long GRAFT_TIMEOUT = 20 * HOP; // for an announced payload
+    private static final long GRAFT_RETRY_TIMEOUT = 4 * HOP;
+    private static final int OPTIMIZATION_THRESHOLD = 7; // minimum saving for which a link replaces another: the paper's threshold for multiple senders
 
     private enum Kind {
         PAYLOAD,
@@ -37,14 +36,14 @@ public final class Plumtree {
         final Set<Integer> links = new LinkedHashSet<>();
         final Set<Integer> lazy = new LinkedHashSet<>(); // links outside the tree
         final ArrayDeque<Integer> announcers = new ArrayDeque<>();
-        int hops = -1; // of the present message; -1 until it is here
+        int hops = -1; // of the current message; -1 until it is received
         int parent = -1;
     }
 
     private final PartialViews views;
     private final RandomGenerator random;
     private final List<Node> nodes = new ArrayList<>();
-    private final PriorityQueue<Event> agenda =
+    private final PriorityQueue<Event> queue =
             new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
     private long now;
     private long order;
@@ -58,7 +57,7 @@ public final class Plumtree {
         relink();
     }
 
-    /** Takes over the current links. */
+    /** Adopts the overlay's current links. */
     public void relink() {
         for (int i = 0; i < nodes.size(); i++) {
             if (views.isDown(i)) continue;
@@ -69,8 +68,8 @@ public final class Plumtree {
         }
     }
 
-    /** Sends one message and runs until nothing more happens. */
-    public Reach broadcast(int sender) {
+    /** Broadcasts one message and runs until the network is idle. */
+    public BroadcastResult broadcast(int sender) {
         payloads = 0;
         control = 0;
         for (Node node : nodes) {
@@ -78,23 +77,23 @@ public final class Plumtree {
             node.announcers.clear();
         }
         deliver(sender, -1, 0);
-        for (Event event; (event = agenda.poll()) != null; ) {
+        for (Event event; (event = queue.poll()) != null; ) {
             now = event.at();
             if (!views.isDown(event.to())) handle(event);
         }
-        int living = 0;
+        int live = 0;
         int reached = 0;
         int lastHop = 0;
         long hops = 0;
         for (int i = 0; i < nodes.size(); i++) {
             if (views.isDown(i)) continue;
-            living++;
+            live++;
             if (nodes.get(i).hops < 0) continue;
             reached++;
             hops += nodes.get(i).hops;
             lastHop = Math.max(lastHop, nodes.get(i).hops);
         }
-        return new Reach(living, reached, payloads, control, lastHop, hops);
+        return new BroadcastResult(live, reached, payloads, control, lastHop, hops);
     }
 
     private void handle(Event event) {
@@ -113,9 +112,9 @@ public final class Plumtree {
             }
             case ANNOUNCEMENT -> {
                 if (node.hops < 0) {
-                    if (node.announcers.isEmpty()) plan(PATIENCE, Kind.CHECK, self, self, 0);
+                    if (node.announcers.isEmpty()) schedule(GRAFT_TIMEOUT, Kind.CHECK, self, self, 0);
                     node.announcers.add(from);
-                } else if (node.hops - event.hops() - 1 >= SAVED_HOPS && node.lazy.remove(from)) {
+                } else if (node.hops - event.hops() - 1 >= OPTIMIZATION_THRESHOLD && node.lazy.remove(from)) {
                     send(Kind.GRAFT, self, from);
                     node.lazy.add(node.parent);
                     send(Kind.PRUNE, self, node.parent);
@@ -132,7 +131,7 @@ public final class Plumtree {
                 int first = node.announcers.remove();
                 node.lazy.remove(first);
                 send(Kind.GRAFT, self, first);
-                plan(NEXT_PATIENCE, Kind.CHECK, self, self, 0);
+                schedule(GRAFT_RETRY_TIMEOUT, Kind.CHECK, self, self, 0);
             }
         }
     }
@@ -145,14 +144,14 @@ public final class Plumtree {
             if (peer != from) send(node.lazy.contains(peer) ? Kind.ANNOUNCEMENT : Kind.PAYLOAD, self, peer);
     }
 
-    /** A message has the hops of its sender, -1 if that requests the payload. */
+    /** Sends a message that carries the sender's hop count, which is -1 if the sender lacks the payload. */
     private void send(Kind kind, int from, int to) {
         if (kind == Kind.PAYLOAD) payloads++;
         else control++;
-        plan(HOP + random.nextLong(HOP / 10), kind, from, to, nodes.get(from).hops);
+        schedule(HOP + random.nextLong(HOP / 10), kind, from, to, nodes.get(from).hops);
     }
 
-    private void plan(long later, Kind kind, int from, int to, int hops) {
-        agenda.add(new Event(now + later, order++, kind, from, to, hops));
+    private void schedule(long delay, Kind kind, int from, int to, int hops) {
+        queue.add(new Event(now + delay, order++, kind, from, to, hops));
     }
 }

@@ -19,16 +19,16 @@ class PlumtreeTest {
 
     @Test
     void theFirstMessageFloodsAndTheNextOnesCostOnePayloadPerDelivery() {
-        Reach flood = tree.broadcast(0);
+        BroadcastResult flood = tree.broadcast(0);
         assertThat(flood.coverage()).isEqualTo(1);
         assertThat(flood.payloadsPerDelivery()).isBetween(3.9, 4.05); // degree - 1: a flood
         for (int i = 0; i < 5; i++) tree.broadcast(0);
         for (int i = 0; i < 20; i++) {
-            Reach reach = tree.broadcast(0);
-            assertThat(reach.coverage()).isEqualTo(1);
-            assertThat(reach.payloads()).isEqualTo(SIZE - 1);
-            assertThat(reach.controlPerDelivery()).isBetween(2.8, 3.2); // the paper has 29,987 for 10,000 nodes
-            assertThat(reach.lastHop()).isLessThanOrEqualTo(flood.lastHop() + 1);
+            BroadcastResult result = tree.broadcast(0);
+            assertThat(result.coverage()).isEqualTo(1);
+            assertThat(result.payloads()).isEqualTo(SIZE - 1);
+            assertThat(result.controlPerDelivery()).isBetween(2.8, 3.2); // the paper has 29,987 for 10,000 nodes
+            assertThat(result.lastHop()).isLessThanOrEqualTo(flood.lastHop() + 1);
         }
     }
 
@@ -37,9 +37,9 @@ class PlumtreeTest {
         for (int round = 0; round < 6; round++) for (int sender = 0; sender < 20; sender++) tree.broadcast(sender * 50);
         double payloads = 0;
         for (int sender = 0; sender < 20; sender++) {
-            Reach reach = tree.broadcast(sender * 50);
-            assertThat(reach.coverage()).isEqualTo(1);
-            payloads += reach.payloadsPerDelivery() / 20;
+            BroadcastResult result = tree.broadcast(sender * 50);
+            assertThat(result.coverage()).isEqualTo(1);
+            payloads += result.payloadsPerDelivery() / 20;
         }
         assertThat(payloads).isBetween(1.0, 1.01);
     }
@@ -48,9 +48,9 @@ class PlumtreeTest {
     void theTreeHealsAfterATenthOfTheNodesCrash() {
         for (int i = 0; i < 10; i++) tree.broadcast(0);
         views.crash(IntStream.iterate(7, i -> i < SIZE, i -> i + 10).toArray());
-        views.react();
+        views.repairLinks();
         tree.relink();
-        Reach first = tree.broadcast(0);
+        BroadcastResult first = tree.broadcast(0);
         assertThat(first.coverage()).isEqualTo(1);
         assertThat(first.payloadsPerDelivery()).isLessThan(1.5);
         for (int i = 0; i < 10; i++) tree.broadcast(0);

@@ -35,24 +35,24 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many {@link TopicProtocol} in virtual time. Links carry the encoded bytes, lose each message with the same probability,
- * and take a hop's time and up to a tenth more. All nodes share one view, but a crash becomes known only after
- * {@link #DETECTION_NANOS}.
+ * Runs many {@link TopicProtocol} instances in virtual time, without the rest of the stack. Links carry encoded bytes
+ * with independent loss and one hop time plus up to 10 % jitter. All nodes share one membership view, which reflects a
+ * crash after {@link #DETECTION_NANOS}.
  */
 public final class TopicCluster {
-    /** From a crash until the links of the other nodes change. */
+    /** Time from a crash until the other nodes' links change. */
     public static final long DETECTION_NANOS = 3_000_000_000L;
 
     private static final long HOP_NANOS = 1_000_000;
     private static final int RETENTION_MILLIS = 60_000;
     private static final long ROUND_TRIP_NANOS = 2_000_000;
-    private static final long KEPT_BYTES = 32 << 20;
+    private static final long BUFFER_BYTES = 32 << 20;
     private static final long DAY_NANOS = 86_400_000_000_000L;
     private static final int DATAGRAM_BYTES = 1_300;
     private static final int FIRST_ADDRESS = 0x0A00_0000;
 
     /** The measurements between two calls of {@link #reset}. */
-    public static final class Measures {
+    public static final class Metrics {
         long payloadsSent;
         long payloadsReceived;
         long payloadBytes;
@@ -71,7 +71,7 @@ public final class TopicCluster {
             return controlSent;
         }
 
-        /** The hops of all deliveries together. */
+        /** Returns the hops of all deliveries together. */
         public long hops() {
             return hops;
         }
@@ -80,12 +80,12 @@ public final class TopicCluster {
             return deliveries;
         }
 
-        /** Payloads that arrived, for each delivery. */
+        /** Returns the payloads received per delivery. */
         public double receivedPerDelivery() {
             return payloadsReceived / (double) deliveries;
         }
 
-        /** Payloads sent, including lost ones, for each delivery. */
+        /** Returns the payloads sent per delivery, including lost ones. */
         public double sentPerDelivery() {
             return payloadsSent / (double) deliveries;
         }
@@ -102,7 +102,7 @@ public final class TopicCluster {
             return lastHop;
         }
 
-        /** A quantile of the time from publishing to delivery, milliseconds. */
+        /** Returns a quantile of the time from publishing to delivery, milliseconds. */
         public double latencyMillis(double quantile) {
             if (latencies.isEmpty()) return 0;
             latencies.sort(null);
@@ -110,17 +110,17 @@ public final class TopicCluster {
         }
     }
 
-    private sealed interface What {
-        record Arrival(int from, byte[] bytes) implements What {}
+    private sealed interface Action {
+        record Arrival(int from, byte[] bytes) implements Action {}
 
-        record Wake() implements What {}
+        record Wake() implements Action {}
 
-        record Detected(List<Integer> crashed) implements What {}
+        record Detected(List<Integer> crashed) implements Action {}
     }
 
-    private record Entry(long at, long order, int to, What what) implements Comparable<Entry> {
+    private record ScheduledAction(long at, long order, int to, Action action) implements Comparable<ScheduledAction> {
         @Override
-        public int compareTo(Entry other) {
+        public int compareTo(ScheduledAction other) {
             int byTime = Long.compare(at, other.at);
             return byTime == 0 ? Long.compare(order, other.order) : byTime;
         }
@@ -131,7 +131,7 @@ public final class TopicCluster {
         final Member self;
         final TopicProtocol topics;
         final Map<PublisherId, List<Long>> deliveries = new LinkedHashMap<>();
-        final long bornNanos = nowNanos;
+        final long startNanos = nowNanos;
         Set<Integer> links = Set.of();
         long wakeNanos = Long.MAX_VALUE;
         long slowUntilNanos;
@@ -143,7 +143,7 @@ public final class TopicCluster {
             Address address = Address.ipv4(FIRST_ADDRESS + index, 7946);
             self = new Member("node-" + index, 1, 0, Status.ALIVE, address, Tags.NONE, 1, 1);
             topics =
-                    new TopicProtocol(self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, KEPT_BYTES, DAY_NANOS, true));
+                    new TopicProtocol(self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, BUFFER_BYTES, DAY_NANOS, true));
         }
 
         @Override
@@ -168,18 +168,18 @@ public final class TopicCluster {
 
         @Override
         public int liveMembers() {
-            return known.size();
+            return view.size();
         }
 
         @Override
         public List<Address> samplePeers(int count) {
-            Node other = known.get(random.nextInt(known.size()));
+            Node other = view.get(random.nextInt(view.size()));
             return other == this || other.down || !reaches(index, other.index) ? List.of() : List.of(other.address());
         }
 
         @Override
         public MemberSnapshot snapshot() {
-            return MemberSnapshot.EMPTY; // the swarm sets the links
+            return MemberSnapshot.EMPTY; // the harness sets the links
         }
 
         @Override
@@ -200,20 +200,20 @@ public final class TopicCluster {
     private final RandomGenerator random;
     private final List<Node> nodes = new ArrayList<>();
     private final Map<String, Member> byName = new HashMap<>();
-    private final PriorityQueue<Entry> agenda = new PriorityQueue<>();
+    private final PriorityQueue<ScheduledAction> queue = new PriorityQueue<>();
     private final Map<PublisherId, List<Long>> published = new LinkedHashMap<>(); // times, by sequence - 1
-    private Measures measures = new Measures();
-    private List<Node> known = List.of(); // those in everybody's view
+    private Metrics metrics = new Metrics();
+    private List<Node> view = List.of(); // the shared membership view
     private long nowNanos;
     private long order;
     private double loss;
-    private int[] island = new int[0];
+    private int[] side = new int[0];
     private long comparedNanos;
-    private int refused;
+    private int rejected;
     private long lost;
     private int accepted;
 
-    /** A swarm of {@code size} nodes that all know each other. */
+    /** Creates a cluster of {@code size} nodes with a converged view. */
     public TopicCluster(int size, long seed) {
         random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
         for (int i = 0; i < size; i++) add();
@@ -228,18 +228,18 @@ public final class TopicCluster {
     }
 
     private void relink() {
-        known = new ArrayList<>();
-        for (Node node : nodes) if (!node.down || node.undetected) known.add(node);
+        view = new ArrayList<>();
+        for (Node node : nodes) if (!node.down || node.undetected) view.add(node);
         int[][] all =
-                RingNeighbors.all(known.stream().map(node -> node.self.name()).toList());
-        for (int i = 0; i < known.size(); i++) {
-            Node node = known.get(i);
+                RingNeighbors.all(view.stream().map(node -> node.self.name()).toList());
+        for (int i = 0; i < view.size(); i++) {
+            Node node = view.get(i);
             if (node.down) continue;
             Set<Integer> before = node.links;
             node.links = new LinkedHashSet<>();
-            for (int link : all[i]) if (link != i) node.links.add(known.get(link).index);
-            for (int gone : before) if (!node.links.contains(gone)) linked(node, gone, Status.FAILED);
-            for (int come : node.links) if (!before.contains(come)) linked(node, come, Status.ALIVE);
+            for (int link : all[i]) if (link != i) node.links.add(view.get(link).index);
+            for (int removed : before) if (!node.links.contains(removed)) linked(node, removed, Status.FAILED);
+            for (int added : node.links) if (!before.contains(added)) linked(node, added, Status.ALIVE);
         }
     }
 
@@ -248,13 +248,13 @@ public final class TopicCluster {
         Kind kind = status == Status.ALIVE ? Kind.JOINED : Kind.FAILED;
         Evidence evidence =
                 new Evidence(nowNanos, status, 0, member.name(), List.of(), List.of(), 0, null, 0, "links changed");
-        give(node, new Input.MembershipChanged<>(new MemberChanged(kind, member, null, evidence)));
+        handle(node, new Input.MembershipChanged<>(new MemberChanged(kind, member, null, evidence)));
     }
 
-    // ---- actions of a test
+    // Test actions.
 
-    public void loss(double share) {
-        loss = share;
+    public void loss(double probability) {
+        loss = probability;
     }
 
     /** Adds a member, which all others know at once. */
@@ -275,17 +275,17 @@ public final class TopicCluster {
             nodes.get(node).down = true;
             nodes.get(node).undetected = true;
         }
-        agenda.add(new Entry(
-                nowNanos + DETECTION_NANOS, order++, members.getFirst(), new What.Detected(List.copyOf(members))));
+        queue.add(new ScheduledAction(
+                nowNanos + DETECTION_NANOS, order++, members.getFirst(), new Action.Detected(List.copyOf(members))));
     }
 
-    /** Cuts the first {@code count} nodes off from the others; 0 heals the cut. */
+    /** Partitions the first {@code count} nodes from the others; 0 heals the partition. */
     public void partition(int count) {
-        island = new int[nodes.size()];
-        for (int i = 0; i < count; i++) island[i] = 1;
+        side = new int[nodes.size()];
+        for (int i = 0; i < count; i++) side[i] = 1;
     }
 
-    /** Stops a node from taking inputs for a while. Its messages wait. */
+    /** Stalls a node for the given time and queues its messages. */
     public void slow(int node, long nanos) {
         nodes.get(node).slowUntilNanos = nowNanos + nanos;
     }
@@ -296,15 +296,15 @@ public final class TopicCluster {
 
     public void publish(int node, String topic, Guarantee guarantee, byte[] bytes) {
         TopicCommand command = new TopicCommand.Publish(topic, guarantee, RETENTION_MILLIS, bytes);
-        give(nodes.get(node), new Input.CommandReceived<>(0, command));
+        handle(nodes.get(node), new Input.CommandReceived<>(0, command));
     }
 
-    public Measures measures() {
-        return measures;
+    public Metrics metrics() {
+        return metrics;
     }
 
     public void reset() {
-        measures = new Measures();
+        metrics = new Metrics();
     }
 
     public long nowNanos() {
@@ -319,11 +319,11 @@ public final class TopicCluster {
         return accepted;
     }
 
-    public int refused() {
-        return refused;
+    public int rejected() {
+        return rejected;
     }
 
-    /** Messages that nodes gave up because every other node had dropped them. */
+    /** Returns the number of messages reported lost because no other node retained them. */
     public long lost() {
         return lost;
     }
@@ -336,21 +336,21 @@ public final class TopicCluster {
         return nodes.get(node).down;
     }
 
-    /** The messages of a source that a node delivered, in the order of delivery. */
-    public List<Long> deliveries(int node, PublisherId source) {
-        return nodes.get(node).deliveries.getOrDefault(source, List.of());
+    /** Returns the messages of a source that a node delivered, in the order of delivery. */
+    public List<Long> deliveries(int node, PublisherId publisher) {
+        return nodes.get(node).deliveries.getOrDefault(publisher, List.of());
     }
 
-    public Set<PublisherId> sources() {
+    public Set<PublisherId> publishers() {
         return published.keySet();
     }
 
-    /** Runs for this much virtual time. */
+    /** Advances virtual time by {@code nanos}. */
     public void run(long nanos) {
         long end = nowNanos + nanos;
         while (true) {
             long compare = comparedNanos + 500_000_000L;
-            Entry next = agenda.peek();
+            ScheduledAction next = queue.peek();
             long at = Math.min(next == null ? Long.MAX_VALUE : next.at(), compare);
             if (at > end) break;
             nowNanos = Math.max(nowNanos, at);
@@ -358,27 +358,27 @@ public final class TopicCluster {
                 comparedNanos = compare;
                 compareDigests();
             } else {
-                agenda.poll();
-                happen(next);
+                queue.poll();
+                dispatch(next);
             }
         }
         nowNanos = end;
     }
 
-    // As probes do: every second each node compares digests with one random member.
+    // Emulates the digests piggybacked on probes: about once per second, each node compares with one random member.
     private void compareDigests() {
         for (Node node : nodes) {
             if (node.down || random.nextBoolean()) continue;
             for (Address peer : node.samplePeers(1))
                 if (node.topics.digest(nowNanos)
-                        != nodes.get(index(peer)).topics.digest(nowNanos)) give(node, new Input.DigestMismatch<>(peer));
+                        != nodes.get(index(peer)).topics.digest(nowNanos)) handle(node, new Input.DigestMismatch<>(peer));
         }
     }
 
     private boolean reaches(int from, int to) {
-        if (island.length == 0) return true;
-        int a = from < island.length ? island[from] : 0;
-        int b = to < island.length ? island[to] : 0;
+        if (side.length == 0) return true;
+        int a = from < side.length ? side[from] : 0;
+        int b = to < side.length ? side[to] : 0;
         return a == b;
     }
 
@@ -386,32 +386,32 @@ public final class TopicCluster {
         return (int) address.low() - FIRST_ADDRESS;
     }
 
-    private void happen(Entry entry) {
+    private void dispatch(ScheduledAction entry) {
         Node node = nodes.get(entry.to());
-        switch (entry.what()) {
-            case What.Detected(List<Integer> crashed) -> {
-                for (int one : crashed) nodes.get(one).undetected = false;
+        switch (entry.action()) {
+            case Action.Detected(List<Integer> crashed) -> {
+                for (int index : crashed) nodes.get(index).undetected = false;
                 relink();
             }
-            case What.Arrival(int from, byte[] bytes) -> {
+            case Action.Arrival(int from, byte[] bytes) -> {
                 if (node.down) return;
                 if (nowNanos < node.slowUntilNanos) {
-                    agenda.add(new Entry(node.slowUntilNanos, order++, entry.to(), entry.what()));
+                    queue.add(new ScheduledAction(node.slowUntilNanos, order++, entry.to(), entry.action()));
                     return;
                 }
                 TopicMessage message = TopicMessage.decode(ByteBuffer.wrap(bytes));
-                if (message instanceof TopicMessage.Payload) measures.payloadsReceived++;
-                give(node, new Input.Received<>(nodes.get(from).address(), message));
+                if (message instanceof TopicMessage.Payload) metrics.payloadsReceived++;
+                handle(node, new Input.Received<>(nodes.get(from).address(), message));
             }
-            case What.Wake() -> {
+            case Action.Wake() -> {
                 if (node.wakeNanos != entry.at() || node.down) return;
                 node.wakeNanos = Long.MAX_VALUE;
-                give(node, new Input.Tick<>());
+                handle(node, new Input.Tick<>());
             }
         }
     }
 
-    private void give(Node node, Input<TopicMessage, TopicCommand> input) {
+    private void handle(Node node, Input<TopicMessage, TopicCommand> input) {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         node.topics.handle(input, node, effects);
         if (node.topics.nextDeadlineNanos() <= nowNanos) node.topics.handle(new Input.Tick<>(), node, effects);
@@ -419,25 +419,25 @@ public final class TopicCluster {
         long next = node.topics.nextDeadlineNanos();
         if (next >= node.wakeNanos || next == Long.MAX_VALUE) return;
         node.wakeNanos = Math.max(next, nowNanos);
-        agenda.add(new Entry(node.wakeNanos, order++, node.index, new What.Wake()));
+        queue.add(new ScheduledAction(node.wakeNanos, order++, node.index, new Action.Wake()));
     }
 
     private void perform(Node node, Effect<TopicMessage> effect) {
         switch (effect) {
             case Effect.Send<TopicMessage>(Address to, TopicMessage message, boolean byStream) ->
-                carry(node.index, index(to), message, byStream);
+                transmit(node.index, index(to), message, byStream);
             case Effect.Publish<TopicMessage>(Event event) -> {
                 switch ((TopicEvent) event) {
                     case TopicEvent.Delivered delivered -> delivered(node, delivered);
-                    case TopicEvent.Lost(PublisherId source, long first, long last) -> lost += last - first + 1;
-                    case TopicEvent.Missed longAway -> {}
+                    case TopicEvent.Lost(PublisherId publisher, long first, long last) -> lost += last - first + 1;
+                    case TopicEvent.Missed missed -> {}
                 }
             }
-            case Effect.Broadcast<TopicMessage> never -> throw new IllegalStateException("topics have their own trees");
-            case Effect.NewGeneration<TopicMessage> never ->
+            case Effect.Broadcast<TopicMessage> unexpected -> throw new IllegalStateException("topics have their own trees");
+            case Effect.NewGeneration<TopicMessage> unexpected ->
                 throw new IllegalStateException("topics need no new generation");
-            case Effect.Complete<TopicMessage> answer -> accepted++;
-            case Effect.Reject<TopicMessage> refusal -> refused++;
+            case Effect.Complete<TopicMessage> complete -> accepted++;
+            case Effect.Reject<TopicMessage> reject -> rejected++;
         }
     }
 
@@ -450,56 +450,56 @@ public final class TopicCluster {
             times.add(nowNanos);
             return;
         }
-        measures.deliveries++;
-        measures.lastHop = Math.max(measures.lastHop, delivered.hops());
-        measures.hops += delivered.hops();
+        metrics.deliveries++;
+        metrics.lastHop = Math.max(metrics.lastHop, delivered.hops());
+        metrics.hops += delivered.hops();
         long at = times.get((int) delivered.sequence() - 1);
-        if (at >= node.bornNanos) measures.latencies.add(nowNanos - at);
+        if (at >= node.startNanos) metrics.latencies.add(nowNanos - at);
     }
 
-    private void carry(int from, int to, TopicMessage message, boolean byStream) {
+    private void transmit(int from, int to, TopicMessage message, boolean byStream) {
         int size = message.sizeBytes();
         if (message instanceof TopicMessage.Payload payload) {
-            measures.payloadsSent++;
-            measures.payloadBytes += payload.bytes().length;
+            metrics.payloadsSent++;
+            metrics.payloadBytes += payload.bytes().length;
         } else {
-            measures.controlSent++;
-            measures.controlBytes += size;
+            metrics.controlSent++;
+            metrics.controlBytes += size;
         }
         if (!byStream && loss > 0 && random.nextDouble() < loss || !reaches(from, to)) return;
         ByteBuffer encoded = ByteBuffer.allocate(size);
         message.encode(encoded);
         if (encoded.hasRemaining()) throw new IllegalStateException("the size of " + message + " is wrong");
         long at = nowNanos + HOP_NANOS + random.nextLong(HOP_NANOS / 10);
-        agenda.add(new Entry(at, order++, to, new What.Arrival(from, encoded.array())));
+        queue.add(new ScheduledAction(at, order++, to, new Action.Arrival(from, encoded.array())));
     }
 
-    // ---- guarantees
+    // Delivery guarantees.
 
     /**
-     * Checks the guarantee of {@code source} on every node that is up: no duplicates, the order, and, unless it is
-     * best-effort, that nothing is missing since the node started. Returns what is broken, empty if nothing is.
+     * Checks a publisher's guarantee on every node: no duplicates, FIFO order if requested, and, unless best-effort, no
+     * gaps since the node started. Returns the violations.
      */
-    public List<String> broken(PublisherId source) {
-        List<String> broken = new ArrayList<>();
-        List<Long> times = published.getOrDefault(source, List.of());
+    public List<String> violations(PublisherId publisher) {
+        List<String> violations = new ArrayList<>();
+        List<Long> times = published.getOrDefault(publisher, List.of());
         for (int i = 0; i < nodes.size(); i++) {
             Node node = nodes.get(i);
-            List<Long> deliveries = deliveries(i, source);
+            List<Long> deliveries = deliveries(i, publisher);
             Set<Long> distinct = new LinkedHashSet<>(deliveries);
-            if (distinct.size() < deliveries.size()) broken.add(node.self.name() + " heard a message twice");
-            if (source.guarantee() == Guarantee.FIFO)
+            if (distinct.size() < deliveries.size()) violations.add(node.self.name() + " received a message twice");
+            if (publisher.guarantee() == Guarantee.FIFO)
                 for (int j = 1; j < deliveries.size(); j++)
                     if (deliveries.get(j) <= deliveries.get(j - 1))
-                        broken.add(
-                                node.self.name() + " heard " + deliveries.get(j) + " after " + deliveries.get(j - 1));
-            if (node.down || source.guarantee() == Guarantee.BEST_EFFORT) continue;
+                        violations.add(
+                                node.self.name() + " received " + deliveries.get(j) + " after " + deliveries.get(j - 1));
+            if (node.down || publisher.guarantee() == Guarantee.BEST_EFFORT) continue;
             int missing = 0;
             for (int j = 0; j < times.size(); j++)
-                if (!distinct.contains(j + 1L) && times.get(j) >= node.bornNanos - RETENTION_MILLIS * 900_000L)
+                if (!distinct.contains(j + 1L) && times.get(j) >= node.startNanos - RETENTION_MILLIS * 900_000L)
                     missing++;
-            if (missing > 0) broken.add(node.self.name() + " lacks " + missing + " of " + times.size());
+            if (missing > 0) violations.add(node.self.name() + " lacks " + missing + " of " + times.size());
         }
-        return broken;
+        return violations;
     }
 }

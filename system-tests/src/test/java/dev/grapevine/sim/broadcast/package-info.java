@@ -1,4 +1,4 @@
-/** Broadcast in virtual time: topics, trees and partial views of many nodes, without the rest of a node. */
+/** Broadcast studies in virtual time: topics, Plumtree and partial views at scale, without the rest of the stack. */
 @NullMarked
 package dev.grapevine.sim.broadcast;
 

@@ -5,22 +5,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Compares the array engine with every reference figure. */
+/** Checks the epidemic engine against the reference values in {@link Theory}. */
 public final class Verification {
-    /** A check fails if ours and the reference differ by more standard errors than this. */
+    /** The maximum deviation from a reference value, in standard errors. */
     public static final double LIMIT = 4;
 
     /**
      * One comparison.
      *
-     * @param reference the figure
-     * @param runs      how many runs of ours
-     * @param ours      our mean and spread
-     * @param deviation standard errors (ours and the reference's together) by which the two differ, after the tolerance
-     *     for the reference's rounding and, for rounds that come from its Monte Carlo, 0.02
+     * @param reference the reference value
+     * @param runs the number of simulated runs
+     * @param measured the simulated mean and standard deviation
+     * @param deviation the difference in combined standard errors, after allowing for the reference's rounding and, for
+     *     Monte Carlo round counts, another 0.02
      */
-    public record Check(Theory.Reference reference, int runs, Summary.Statistic ours, double deviation) {
-        /** Whether the deviation is within {@link #LIMIT}. */
+    public record Check(Theory.Reference reference, int runs, Summary.Statistic measured, double deviation) {
+        /** Returns whether the deviation is within {@link #LIMIT}. */
         public boolean passed() {
             return deviation <= LIMIT;
         }
@@ -28,7 +28,7 @@ public final class Verification {
 
     /** Receives each check when it is done. */
     public interface Listener {
-        /** A check is done. */
+        /** Returns a check is done. */
         void checked(Check check, int done, int total);
     }
 
@@ -36,7 +36,7 @@ public final class Verification {
     public enum Extent {
         /** Small clusters and fewer runs: some seconds. */
         QUICK,
-        /** All figures: some minutes. */
+        /** All reference values: a few minutes. */
         FULL
     }
 
@@ -74,7 +74,7 @@ public final class Verification {
         return checks;
     }
 
-    /** The number of runs; zero to skip the check. */
+    /** Returns the number of runs, or 0 to skip the check. */
     private static int runs(Epidemic epidemic, Dissemination spread, Extent extent) {
         int nodes = epidemic.nodes();
         boolean slow = nodes >= 10_000_000 && (epidemic.fanout() > 1 || epidemic.clock() != Clock.SYNCHRONOUS);
@@ -91,19 +91,19 @@ public final class Verification {
     }
 
     static Check check(Theory.Reference reference, Summary summary) {
-        Summary.Statistic ours = reference.metric().of(summary);
-        double sdOfOne = Double.isNaN(reference.sd()) ? ours.sd() : Math.max(ours.sd(), reference.sd());
+        Summary.Statistic measured = reference.metric().of(summary);
+        double sd = Double.isNaN(reference.sd()) ? measured.sd() : Math.max(measured.sd(), reference.sd());
         if (reference.metric() == Theory.Metric.COMPLETE) {
-            sdOfOne = Math.max(sdOfOne, Math.sqrt(reference.expected() * (1 - reference.expected())));
+            sd = Math.max(sd, Math.sqrt(reference.expected() * (1 - reference.expected())));
         }
-        double variance = sdOfOne * sdOfOne / summary.runs();
-        if (reference.runs() > 0) variance += sdOfOne * sdOfOne / reference.runs();
+        double variance = sd * sd / summary.runs();
+        if (reference.runs() > 0) variance += sd * sd / reference.runs();
         double tolerance = reference.rounding();
         boolean rounds =
                 reference.metric() == Theory.Metric.ROUNDS || reference.metric() == Theory.Metric.ROUNDS_TO_QUIET;
         if (reference.runs() > 0 && rounds) tolerance += 0.02;
-        double excess = Math.abs(ours.mean() - reference.expected()) - tolerance;
+        double excess = Math.abs(measured.mean() - reference.expected()) - tolerance;
         double deviation = excess <= 0 ? 0 : variance == 0 ? Double.POSITIVE_INFINITY : excess / Math.sqrt(variance);
-        return new Check(reference, summary.runs(), ours, deviation);
+        return new Check(reference, summary.runs(), measured, deviation);
     }
 }

@@ -8,13 +8,13 @@ class VerificationTest {
     private static final Verification.Listener SILENT = (check, done, total) -> {};
 
     @Test
-    void everyFigureForSmallClustersIsMatchedWithinFourStandardErrors() {
+    void smallClustersMatchTheReferencesWithinFourStandardErrors() {
         var checks = Verification.run(Verification.Extent.QUICK, 1, 2, SILENT);
         assertThat(checks).hasSizeGreaterThan(130).allMatch(Verification.Check::passed);
     }
 
     @Test
-    void aWrongFigureIsNoticed() {
+    void wrongReferenceFailsTheCheck() {
         Epidemic epidemic = Epidemic.of(1000, Exchange.PUSH, 1);
         Summary summary =
                 new Experiment(epidemic, new Dissemination.AntiEntropy(), 400, 1, 1).run(Experiment.Progress.NONE);

@@ -1,5 +1,7 @@
 package dev.grapevine.sim.scenario;
 
+import dev.grapevine.sim.epidemic.Verification;
+import java.util.stream.IntStream;
 import dev.grapevine.sim.Rng;
 import dev.grapevine.sim.epidemic.WorkerPool;
 import java.util.ArrayList;
@@ -14,65 +16,66 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sweep of Lifeguard (Dadgar, Phillips and Currey 2017, §V). For two minutes, C of 128 members can neither send nor
- * receive for a time D, then can for a time I, again and again. Runs all 432 combinations, or some of them drawn from
- * the seed.
+ * Lifeguard's interval experiment (Dadgar, Phillips and Currey 2017, §V). For two minutes, C of 128 members alternate
+ * between being blocked for a duration D and running normally for an interval I. Runs all 432 combinations or a random
+ * sample.
  */
 public final class LifeguardSweep {
     private static final int[] CONCURRENT = {1, 4, 8, 12, 16, 20, 24, 28, 32};
     private static final int[] DURATION_MS = {128, 512, 2048, 8192, 16384, 32768};
     private static final int[] INTERVAL_MS = {1, 4, 16, 64, 256, 1024, 4096, 16384};
 
-    /** Combinations in all. */
+    /** The number of combinations. */
     public static final int CELLS = CONCURRENT.length * DURATION_MS.length * INTERVAL_MS.length;
 
-    /** The paper's ten repeats of each. */
+    /** The paper repeats each combination ten times. */
     private static final double PUBLISHED_RUNS = CELLS * 10.0;
 
-    private static final long SECOND = 1_000_000_000L;
 
     /** The settings of the members. */
     public enum Variant {
-        /** As Grapevine ships. */
-        OURS("ours", Map.of()),
-        /** Without Lifeguard's additions: no local health, and no longer suspicion for lone accusers. */
+        /** Grapevine's defaults. */
+        DEFAULT("Grapevine", Map.of()),
+        /**
+         * Without Lifeguard's additions: no local health multiplier, and no longer timeout for unconfirmed suspicions.
+         */
         PLAIN(
-                "ours, without LHA",
+                "Grapevine without LHA",
                 Map.of(
                         "settings.max-local-health",
                         "0",
                         "settings.confirmations",
                         "0",
-                        "settings.suspicion-stretch",
+                        "settings.suspicion-max-multiplier",
                         "1",
-                        "settings.storm-share",
+                        "settings.self-preservation-threshold",
                         "1"));
 
-        private final String word;
+        private final String label;
         private final Map<String, String> settings;
 
-        Variant(String word, Map<String, String> settings) {
-            this.word = word;
+        Variant(String label, Map<String, String> settings) {
+            this.label = label;
             this.settings = settings;
         }
     }
 
     /**
-     * A row of the table.
+     * A row of the result table.
      *
-     * @param who             the name of the program or variant
-     * @param runs            how many
-     * @param falseInAll      false failures of healthy members, per run
-     * @param falseByHealthy  those of them reported by healthy members, per run
-     * @param medianSeconds   from the beginning of an anomaly to its first detection
-     * @param p99Seconds      likewise 99 %
-     * @param p999Seconds     likewise 99.9 %
-     * @param bytesPerSecond  sent by a member, with headers; NaN where it is not published
+     * @param name the implementation or variant
+     * @param runs the number of runs
+     * @param falsePositives false positives about healthy members, per run
+     * @param falseByHealthy those reported by healthy members, per run
+     * @param medianSeconds median time from the start of an anomaly to its first detection
+     * @param p99Seconds the 99th percentile of that time
+     * @param p999Seconds the 99.9th percentile of that time
+     * @param bytesPerSecond sent per member, including headers; NaN if not published
      */
     public record Row(
-            String who,
+            String name,
             double runs,
-            double falseInAll,
+            double falsePositives,
             double falseByHealthy,
             double medianSeconds,
             double p99Seconds,
@@ -82,8 +85,8 @@ public final class LifeguardSweep {
     private LifeguardSweep() {}
 
     /**
-     * The published figures (table IV): SWIM as in memberlist without Lifeguard, with each of its parts, and with all.
-     * Totals, divided by the runs.
+     * Returns the published results (table IV) per run: memberlist's SWIM alone, with each Lifeguard component, and
+     * with all of them.
      */
     public static List<Row> published() {
         return List.of(
@@ -94,68 +97,65 @@ public final class LifeguardSweep {
                 published("Lifeguard (published)", 5_193, 25, 12.45, 17.90, 21.20));
     }
 
-    private static Row published(String who, int all, int byHealthy, double median, double p99, double p999) {
+    private static Row published(String name, int all, int byHealthy, double median, double p99, double p999) {
         return new Row(
-                who, PUBLISHED_RUNS, all / PUBLISHED_RUNS, byHealthy / PUBLISHED_RUNS, median, p99, p999, Double.NaN);
+                name, PUBLISHED_RUNS, all / PUBLISHED_RUNS, byHealthy / PUBLISHED_RUNS, median, p99, p999, Double.NaN);
     }
 
     /** The results of one run. */
-    private record Cell(int inAll, int byHealthy, double bytesPerSecond, Samples silent) {}
+    private record Cell(int falsePositives, int byHealthy, double bytesPerSecond, Samples silent) {}
 
     /**
-     * Runs {@code cells} different combinations, drawn from the seed, {@code repeats} times each.
+     * Runs a random sample of the combinations on all processors. The result does not depend on the thread count.
      *
-     * @param cells   1 to {@link #CELLS}
-     * @param threads runs side by side; never changes a result
-     * @param done    receives the number of finished runs after each one, from any thread
-     * @param stop    true ends early, with the runs done by then
+     * @param cells the number of combinations, 1 to {@link #CELLS}
+     * @param repeats the runs per combination
      */
-    public static Row run(
-            Variant variant, int cells, int repeats, long seed, int threads, IntConsumer done, BooleanSupplier stop) {
+    public static Row run(Variant variant, int cells, int repeats, long seed) {
         List<Integer> order = new ArrayList<>();
         for (int i = 0; i < CELLS; i++) order.add(i);
         Collections.shuffle(order, Rng.generator(seed));
-        int runs = cells * repeats;
-        AtomicReferenceArray<@Nullable Cell> found = new AtomicReferenceArray<>(runs);
-        AtomicInteger ended = new AtomicInteger();
-        try (WorkerPool workers = new WorkerPool(threads)) {
-            workers.runAll(runs, (worker, run) -> {
-                if (stop.getAsBoolean()) return;
-                found.set(run, cell(variant, order.get(run % cells), seed + 31L * run, stop));
-                done.accept(ended.incrementAndGet());
-            });
-        }
-        List<Cell> whole = new ArrayList<>();
-        for (int i = 0; i < runs; i++) {
-            Cell cell = found.get(i);
-            if (cell != null) whole.add(cell);
-        }
-        Samples first = new Samples();
-        for (Cell cell : whole) cell.silent.addTo(first);
+        List<Cell> results = IntStream.range(0, cells * repeats)
+                .parallel()
+                .mapToObj(run -> measure(scenario(variant, order.get(run % cells), seed + 31L * run)))
+                .toList();
+        Samples detection = new Samples();
+        for (Cell cell : results) cell.silent.addTo(detection);
         return new Row(
-                variant.word,
-                whole.size(),
-                whole.stream().mapToInt(Cell::inAll).average().orElse(Double.NaN),
-                whole.stream().mapToInt(Cell::byHealthy).average().orElse(Double.NaN),
-                first.quantile(0.5) / 1e9,
-                first.quantile(0.99) / 1e9,
-                first.quantile(0.999) / 1e9,
-                whole.stream().mapToDouble(Cell::bytesPerSecond).average().orElse(Double.NaN));
+                variant.label,
+                results.size(),
+                results.stream().mapToInt(Cell::falsePositives).average().orElseThrow(),
+                results.stream().mapToInt(Cell::byHealthy).average().orElseThrow(),
+                detection.quantile(0.5) / 1e9,
+                detection.quantile(0.99) / 1e9,
+                detection.quantile(0.999) / 1e9,
+                results.stream().mapToDouble(Cell::bytesPerSecond).average().orElseThrow());
     }
 
-    /** Null if it was stopped early. */
-    private static @Nullable Cell cell(Variant variant, int combination, long seed, BooleanSupplier stop) {
+    /** Returns whether healthy members reported false positives no more often than in Lifeguard's table. */
+    static boolean matchesLifeguard(Row row) {
+        double lifeguard = published().getLast().falseByHealthy();
+        // Rare events are Poisson distributed. The measured variance is unsuitable, because it grows with the failures.
+        double standardError = Math.sqrt(lifeguard / row.runs());
+        return row.falseByHealthy() <= lifeguard + Verification.LIMIT * standardError;
+    }
+
+    static Scenario scenario(Variant variant, int combination, long seed) {
         Map<String, String> settings = new LinkedHashMap<>(variant.settings);
         settings.put("faults", "[" + fault(combination) + "]");
         settings.put("expect", "{}");
-        ScenarioRun run = new ScenarioRun(Scenario.read("lifeguard", seed, settings));
-        while (run.runUntilNanos(run.nowNanos() + SECOND)) if (stop.getAsBoolean()) return null;
-        RunMetrics measures = run.measures();
+        return Scenario.read("lifeguard", seed, settings);
+    }
+
+    private static Cell measure(Scenario scenario) {
+        ScenarioRun run = new ScenarioRun(scenario);
+        run.runUntilNanos(scenario.durationNanos());
+        RunMetrics metrics = run.runMetrics();
         return new Cell(
-                measures.falseByHealthy + measures.falseByUnhealthy,
-                measures.falseByHealthy,
-                measures.bytesPerSecond.mean(),
-                measures.silent);
+                metrics.falseByHealthy + metrics.falseByUnhealthy,
+                metrics.falseByHealthy,
+                metrics.bytesPerSecond.mean(),
+                metrics.silenceDetection);
     }
 
     private static String fault(int cell) {

@@ -15,128 +15,127 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures SWIM's figures (Das, Gupta and Motivala 2002) on real nodes: how many periods pass until some member probes
- * a crashed one, and what a quiet member sends.
+ * Measures SWIM's analytical results (Das, Gupta and Motivala 2002) on complete nodes: the periods until a crashed
+ * member is first probed, and the message load of an idle member.
  */
 public final class SwimStudy {
     /**
      * One comparison.
      *
-     * @param what      in words
-     * @param nodes     in the cluster
-     * @param reference SWIM's figure, which assumes that each probe picks any member
-     * @param expected  the figure for an order that all nodes share, like ours
-     * @param rounding  tolerance for the rounding of the expected value
-     * @param ours      mean over the runs
-     * @param sd        of one run
-     * @param runs      how many
+     * @param metric the metric
+     * @param nodes the cluster size
+     * @param reference SWIM's value, which assumes uniformly random probe targets
+     * @param expected the value for a probe order shared by all nodes, as in Grapevine
+     * @param rounding tolerance for the rounding of the expected value
+     * @param measured the measured mean
+     * @param sd the standard deviation of one run
+     * @param runs the number of runs
      */
-    public record Figure(
-            String what,
+    public record Comparison(
+            String metric,
             int nodes,
             double reference,
             double expected,
             double rounding,
-            double ours,
+            double measured,
             double sd,
             int runs) {
-        /** Standard errors between our value and the expected one. */
+        /** Returns the difference between the measured and the expected value, in standard errors. */
         public double deviation() {
-            double excess = Math.abs(ours - expected) - rounding;
+            double excess = Math.abs(measured - expected) - rounding;
             return excess <= 0 ? 0 : sd == 0 ? Double.POSITIVE_INFINITY : excess / (sd / Math.sqrt(runs));
         }
     }
 
     private static final long SECOND = 1_000_000_000L;
-    private static final int QUIET_SECONDS = 24; // joining is over, and the coordinates of newcomers are stable
-    private static final int WATCHED_SECONDS = 4;
+    private static final int WARMUP_SECONDS = 24; // by then all nodes have joined and their coordinates are stable
+    private static final int MEASURED_SECONDS = 4;
 
     private SwimStudy() {}
 
     /**
-     * Runs clusters of {@code nodes}, each until the first probe of a member that lost power at a random moment.
+     * Runs clusters of {@code nodes}, each until the first probe of a member that lost power at a random time.
      *
-     * @param stop checked before every run; true ends with the runs done
-     * @return three figures: periods to the first probe, share probed within one, datagrams that a member sends in a
+     * @return the periods to the first probe, the fraction probed within one period, and the datagrams per member and
      *     period
      */
-    public static List<Figure> run(int nodes, int runs, long seed, BooleanSupplier stop) {
+    public static List<Comparison> run(int nodes, int runs, long seed) {
         double[] periods = new double[runs];
         double[] within = new double[runs];
         double[] load = new double[runs];
         double late = 0;
         int done = 0;
-        for (; done < runs && !stop.getAsBoolean(); done++) {
+        for (; done < runs ; done++) {
             Trial trial = new Trial(nodes, seed * 1_000_003 + done);
             periods[done] = trial.periods();
             within[done] = periods[done] <= 1 ? 1 : 0;
             load[done] = trial.datagrams;
-            late += unprobed(trial.moments);
+            late += unprobed(trial.phases);
         }
-        if (done == 0) return List.of();
+        
         int others = nodes - 1;
         double missed = Math.pow(1 - 1.0 / others, others);
         late /= done;
         return List.of(
-                figure("periods to first probe", nodes, 1 / (1 - missed), 1 + late, 0, periods, done),
-                figure("probed within a period", nodes, 1 - missed, 1 - late, 0, within, done),
+                compare("periods to first probe", nodes, 1 / (1 - missed), 1 + late, 0, periods, done),
+                compare("probed within a period", nodes, 1 - missed, 1 - late, 0, within, done),
                 // The theory gives "2.0": half a unit of its last digit.
-                figure("datagrams in a period", nodes, 2, 2, 0.05, load, done));
+                compare("datagrams in a period", nodes, 2, 2, 0.05, load, done));
     }
 
     /**
-     * The chance that nobody probes a given member within a period from a random moment; within two, somebody surely does.
-     * One member probes it in each period of the wall clock. The gap to the next probe exceeds a period by as much as the
-     * next member's moment is later. For evenly spread moments that is a sixth on average; members that joined together
-     * have closer ones.
+     * Returns the probability that a given member is not probed within one period of a random instant; within two it
+     * always is. Exactly one member probes it in each wall-clock period, so the gap between probes exceeds a period by
+     * the difference of the probers' phases. For uniform phases the mean excess is a sixth; members that joined
+     * together have closer phases.
      *
-     * @param moments when in a period each member probes, 0 to 1
+     * @param phases each member's probe phase, 0 to 1
      */
-    private static double unprobed(double[] moments) {
+    private static double unprobed(double[] phases) {
         double excess = 0;
-        for (double one : moments) for (double next : moments) excess += Math.max(0, next - one);
-        return excess / moments.length / (moments.length - 1);
+        for (double phase : phases) for (double next : phases) excess += Math.max(0, next - phase);
+        return excess / phases.length / (phases.length - 1);
     }
 
-    private static Figure figure(
-            String what, int nodes, double reference, double expected, double rounding, double[] values, int count) {
+    private static Comparison compare(
+            String metric, int nodes, double reference, double expected, double rounding, double[] values, int count) {
         double sum = 0;
         for (int i = 0; i < count; i++) sum += values[i];
         double mean = sum / count;
         double squares = 0;
         for (int i = 0; i < count; i++) squares += (values[i] - mean) * (values[i] - mean);
         double sd = count < 2 ? 0 : Math.sqrt(squares / (count - 1));
-        return new Figure(what, nodes, reference, expected, rounding, mean, sd, count);
+        return new Comparison(metric, nodes, reference, expected, rounding, mean, sd, count);
     }
 
     private static final class Trial implements Observer {
         private final Simulation sim;
         private final long periodNanos;
         private final RandomGenerator random;
-        private final double[] moments; // by host
+        private final double[] phases; // by host
         private double datagrams;
         private @Nullable Address victim;
         private boolean ticking;
         private long probedAtNanos = -1;
 
         Trial(int nodes, long seed) {
-            Map<String, String> quiet =
+            Map<String, String> overrides =
                     Map.of("nodes", "" + nodes, "ramp-up", "1s", "duration", "1h", "faults", "[]", "expect", "{}");
-            ScenarioRun run = new ScenarioRun(Scenario.read("crash-ten", seed, quiet));
+            ScenarioRun run = new ScenarioRun(Scenario.read("crash-ten", seed, overrides));
             periodNanos = run.scenario().settings.probeIntervalNanos();
             sim = run.simulation();
             random = Rng.generator(~seed);
-            moments = new double[nodes];
+            phases = new double[nodes];
             sim.observe(this);
         }
 
-        /** Whole periods from the crash to the end of the one with the first probe. */
+        /** Returns the number of periods from the crash to the first probe, rounded up. */
         double periods() {
-            sim.runFor(Duration.ofSeconds(QUIET_SECONDS));
+            sim.runFor(Duration.ofSeconds(WARMUP_SECONDS));
             long before = sent();
-            sim.runFor(Duration.ofSeconds(WATCHED_SECONDS));
+            sim.runFor(Duration.ofSeconds(MEASURED_SECONDS));
             datagrams =
-                    (sent() - before) / (double) sim.hosts().size() / (WATCHED_SECONDS * SECOND / (double) periodNanos);
+                    (sent() - before) / (double) sim.hosts().size() / (MEASURED_SECONDS * SECOND / (double) periodNanos);
             sim.runFor(Duration.ofNanos(random.nextLong(periodNanos)));
             Host host = sim.hosts().get(random.nextInt(sim.hosts().size()));
             victim = host.address();
@@ -145,7 +144,7 @@ public final class SwimStudy {
             sim.runUntil(
                     () -> probedAtNanos >= 0,
                     Duration.ofNanos(4 * periodNanos * sim.hosts().size()));
-            if (probedAtNanos < 0) throw new IllegalStateException("nobody probed " + host + " in two rounds");
+            if (probedAtNanos < 0) throw new IllegalStateException(host + " was not probed within two rounds");
             return Math.ceil((probedAtNanos - crashed) / (double) periodNanos);
         }
 
@@ -162,9 +161,9 @@ public final class SwimStudy {
 
         @Override
         public void performing(long atNanos, Host host, Effect effect) {
-            // In a quiet cluster, a datagram that a tick sends to a member is a probe. Answers follow a datagram.
+            // In an idle cluster, a datagram sent on a tick is a probe; acks are sent in response to a datagram.
             if (!ticking || !(effect instanceof Effect.SendDatagram send)) return;
-            if (victim == null) moments[host.index()] = atNanos % periodNanos / (double) periodNanos;
+            if (victim == null) phases[host.index()] = atNanos % periodNanos / (double) periodNanos;
             else if (probedAtNanos < 0 && send.to().equals(victim)) probedAtNanos = atNanos;
         }
     }

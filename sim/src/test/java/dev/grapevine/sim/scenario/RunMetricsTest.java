@@ -21,21 +21,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Rules that no run has broken for long must still notice a breach. Here each is broken on purpose. */
-class MeasuresTest {
-    private static final Address HERE = Address.loopback(7946);
+/** Violates each invariant on purpose, to show that its check can still fail. */
+class RunMetricsTest {
+    private static final Address ADDRESS = Address.loopback(7946);
 
     private static Rumor rumor(int hops) {
-        return new Rumor("key", new byte[] {1}, "n1", HERE, hops, 0);
+        return new Rumor("key", new byte[] {1}, "n1", ADDRESS, hops, 0);
     }
 
     private static MemberChanged changed(String name, long generation, long incarnation) {
-        Member member = new Member(name, generation, incarnation, Status.ALIVE, HERE, Tags.NONE, 1, 1);
+        Member member = new Member(name, generation, incarnation, Status.ALIVE, ADDRESS, Tags.NONE, 1, 1);
         Evidence evidence = new Evidence(0, Status.ALIVE, incarnation, name, List.of(), List.of(), 0, null, 0, "");
         return new MemberChanged(Kind.UPDATED, member, member, evidence);
     }
 
-    static Stream<Arguments> breaches() {
+    static Stream<Arguments> violations() {
         return Stream.of(
                 Arguments.of("no-duplicate-delivery", List.of(rumor(0), rumor(0))),
                 Arguments.of("no-spurious-delivery", List.of(rumor(1))),
@@ -46,22 +46,22 @@ class MeasuresTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("breaches")
-    void aRuleFindsItsBreaches(String rule, List<Event> events) {
+    @MethodSource("violations")
+    void violationIsDetected(String invariant, List<Event> events) {
         ScenarioRun run = run();
         Host host = run.simulation().hosts().getFirst();
-        for (Event event : events) run.measures().performing(run.nowNanos(), host, new Effect.Publish(event));
-        run.measures().handled(run.nowNanos(), host);
-        assertThat(run.measures().breaches).extracting(Violation::invariant).contains(rule);
+        for (Event event : events) run.runMetrics().performing(run.nowNanos(), host, new Effect.Publish(event));
+        run.runMetrics().handled(run.nowNanos(), host);
+        assertThat(run.runMetrics().violations).extracting(Violation::invariant).contains(invariant);
     }
 
     @ParameterizedTest(name = "{0} bytes")
     @org.junit.jupiter.params.provider.CsvSource({"1400, 0", "1401, 1"})
-    void aPacketAboveTheBudgetIsABreach(int bytes, int breaches) {
+    void oversizedPacketIsAViolation(int bytes, int violations) {
         ScenarioRun run = run();
-        Effect packet = new Effect.SendDatagram(HERE, ByteBuffer.allocate(bytes));
-        run.measures().performing(run.nowNanos(), run.simulation().hosts().getFirst(), packet);
-        assertThat(run.measures().breaches).hasSize(breaches);
+        Effect packet = new Effect.SendDatagram(ADDRESS, ByteBuffer.allocate(bytes));
+        run.runMetrics().performing(run.nowNanos(), run.simulation().hosts().getFirst(), packet);
+        assertThat(run.runMetrics().violations).hasSize(violations);
     }
 
     /** Two clusters of two; the hosts of the first are n0 and n2. */
@@ -69,7 +69,7 @@ class MeasuresTest {
         Map<String, String> settings = Map.of("nodes", "4", "clusters", "2", "faults", "[]", "ramp-up", "0s");
         ScenarioRun run = new ScenarioRun(Scenario.read("two-clusters", 1, settings));
         run.runUntilNanos(100_000_000);
-        assertThat(run.measures().breaches).isEmpty();
+        assertThat(run.runMetrics().violations).isEmpty();
         return run;
     }
 }

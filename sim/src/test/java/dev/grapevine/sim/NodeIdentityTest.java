@@ -21,22 +21,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * One name is one node: after restarts with wrong clocks and at other addresses, and when two processes have one name
- * by mistake.
- */
-class NamesTest {
+/** Tests that node names stay unique across restarts, clock errors, address changes and name conflicts. */
+class NodeIdentityTest {
     private static final int NODES = 5;
     private static final long SEED = 11;
 
     private final Simulation sim = Simulation.of(SEED);
+    private MembershipSettings settings = MembershipSettings.of(Profile.LAN);
 
-    private static MachineFactory named(String name) {
+    private MachineFactory named(String name) {
         return start -> machine(name, start, start.address());
     }
 
-    private static Machine machine(String name, BootContext start, Address address) {
-        return TestNodes.node(name, start, address, MembershipSettings.of(Profile.LAN), null);
+    private Machine machine(String name, BootContext start, Address address) {
+        return TestNodes.node(name, start, address, settings, null);
     }
 
     private Host add(String name) {
@@ -52,7 +50,7 @@ class NamesTest {
     private void cluster() {
         for (int i = 0; i < NODES; i++) join(add("n" + i), sim.hosts().get(0));
         sim.runFor(Duration.ofSeconds(10));
-        agree();
+        assertConverged();
     }
 
     private static NodeMachine node(Host host) {
@@ -60,12 +58,12 @@ class NamesTest {
         throw new AssertionError(host + " is down");
     }
 
-    /** Every node sees all five alive, and n2 as it sees itself. */
-    private void agree() {
-        agree(sim.hosts().get(2));
+    /** Asserts that every node sees five live members and agrees with n2 about n2. */
+    private void assertConverged() {
+        assertConverged(sim.hosts().get(2));
     }
 
-    private void agree(Host second) {
+    private void assertConverged(Host second) {
         for (Host host : sim.hosts()) {
             if (host.machine() == null || node(host).membership().conflictingMember() != null) continue;
             assertThat(node(host).membership().liveMembers()).isEqualTo(NODES);
@@ -74,27 +72,27 @@ class NamesTest {
         }
     }
 
-    @ParameterizedTest(name = "stopped by {0}, asked n{1}")
+    @ParameterizedTest(name = "stopped by {0}, seed n{1}")
     @CsvSource({"LEAVE, 0", "CRASH, 0", "LEAVE, 2", "CRASH, 2", "CRASH, 4"})
-    void aSecondProcessWithTheNameOfAHealthyNodeIsRefusedAndLeavesNoTrace(String end, int seed) {
+    void duplicateNameIsRejectedWithoutAffectingTheOriginal(String end, int seed) {
         cluster();
         Member before = node(sim.hosts().get(2)).membership().self();
-        Host mistake = add("n2");
-        CommandResult joined = join(mistake, sim.hosts().get(seed));
+        Host duplicate = add("n2");
+        CommandResult joined = join(duplicate, sim.hosts().get(seed));
         sim.runFor(Duration.ofSeconds(3));
         assertThat(joined.rejectionReason())
-                .contains(mistake.address().toString(), before.address().toString(), "name conflict");
-        agree();
-        if (end.equals("LEAVE")) sim.command(mistake, new MemberCommand.Leave());
-        else sim.crash(mistake);
+                .contains(duplicate.address().toString(), before.address().toString(), "name conflict");
+        assertConverged();
+        if (end.equals("LEAVE")) sim.command(duplicate, new MemberCommand.Leave());
+        else sim.crash(duplicate);
         sim.runFor(Duration.ofMinutes(2));
-        agree();
+        assertConverged();
         assertThat(node(sim.hosts().get(2)).membership().self()).isEqualTo(before);
     }
 
-    @ParameterizedTest(name = "it has waited for others: {0}")
+    @ParameterizedTest(name = "first node is joining: {0}")
     @ValueSource(booleans = {false, true})
-    void ofTwoNodesWithoutCompanyTheOneThatWasAskedStays(boolean waiting) {
+    void seedWinsNameConflictBetweenTwoSingleNodes(boolean waiting) {
         Host first = add("n2");
         if (waiting) sim.command(first, new MemberCommand.Join(List.of("10.9.9.9:7946")));
         sim.runFor(Duration.ofMinutes(1));
@@ -108,21 +106,21 @@ class NamesTest {
 
     @ParameterizedTest(name = "its address changes meanwhile: {0}")
     @ValueSource(booleans = {false, true})
-    void aNodeThatWasRefusedComesInOnceTheOtherHasStopped(boolean moves) {
+    void rejectedNodeJoinsAfterTheOriginalStops(boolean moves) {
         cluster();
         Host second = add("n2");
         join(second, sim.hosts().get(0));
         sim.runFor(Duration.ofSeconds(3));
         if (moves) {
-            Address now = Address.ipv4((int) second.address().low() + 100, 7946);
-            sim.move(second, now);
-            sim.command(second, new MemberCommand.SetAddress(now));
+            Address newAddress = Address.ipv4((int) second.address().low() + 100, 7946);
+            sim.move(second, newAddress);
+            sim.command(second, new MemberCommand.SetAddress(newAddress));
         }
         sim.crash(sim.hosts().get(2));
         sim.runFor(Duration.ofSeconds(30));
         assertThat(node(second).membership().conflictingMember()).isNull();
         assertThat(node(second).membership().self().address()).isEqualTo(second.address());
-        agree(second);
+        assertConverged(second);
     }
 
     @ParameterizedTest(name = "clock moved by {0} ms, elsewhere {1}, down for {2} s")
@@ -137,10 +135,10 @@ class NamesTest {
         "-1, false, 0",
         "-100000000000, true, 0"
     })
-    void aRestartedNodeGetsItsNameAtOnceWithAnyClock(long offset, boolean elsewhere, int downSeconds) {
+    void restartedNodeReclaimsItsNameDespiteClockSkew(long offset, boolean elsewhere, int downSeconds) {
         cluster();
         Host host = sim.hosts().get(2);
-        long life = node(host).membership().self().generation();
+        long generation = node(host).membership().self().generation();
         sim.crash(host);
         sim.runFor(Duration.ofSeconds(downSeconds));
         sim.setWallOffset(host, offset);
@@ -149,19 +147,19 @@ class NamesTest {
         sim.runFor(Duration.ofMillis(1));
         StateKey early = StateKey.nodeState("n2", "early");
         LocalWrite first = write(host, early);
-        LocalWrite again = write(host, early);
+        LocalWrite second = write(host, early);
         LocalWrite shared = write(host, StateKey.shared("map", "key"));
         join(host, sim.hosts().get(0));
         sim.runFor(Duration.ofSeconds(2));
-        agree();
-        assertThat(node(host).membership().self().generation()).isGreaterThan(life);
-        for (LocalWrite update : List.of(first, again, shared, write(host, StateKey.nodeState("n2", "late")))) {
-            CommandResult seen = sim.command(host, new StateCommand.AwaitReplication(update, -1));
+        assertConverged();
+        assertThat(node(host).membership().self().generation()).isGreaterThan(generation);
+        for (LocalWrite update : List.of(first, second, shared, write(host, StateKey.nodeState("n2", "late")))) {
+            CommandResult replicated = sim.command(host, new StateCommand.AwaitReplication(update, -1));
             sim.runFor(Duration.ofSeconds(20));
-            assertThat(seen.result()).isInstanceOf(ReplicationProgress.class);
+            assertThat(replicated.result()).isInstanceOf(ReplicationProgress.class);
         }
-        for (Host each : sim.hosts())
-            assertThat(node(each).state().store().get(early).hasValue()).isTrue();
+        for (Host observer : sim.hosts())
+            assertThat(node(observer).state().store().get(early).hasValue()).isTrue();
     }
 
     private LocalWrite write(Host host, StateKey key) {
@@ -170,28 +168,28 @@ class NamesTest {
         return (LocalWrite) written.result();
     }
 
-    @ParameterizedTest(name = "the older half has n{0}")
+    @ParameterizedTest(name = "the minority includes n{0}")
     @ValueSource(ints = {1, 4})
-    void ofTwoNodesThatGotOneNameInAPartitionOneStays(int friend) {
+    void nameConflictAcrossPartitionHasOneWinner(int peer) {
         cluster();
-        Partition cut = new Partition.Groups(friend == 1 ? new int[] {0, 0, 1, 1, 1, 0} : new int[] {0, 0, 1, 0, 1, 0});
-        sim.network().partition(cut);
+        Partition partition = new Partition.Groups(peer == 1 ? new int[] {0, 0, 1, 1, 1, 0} : new int[] {0, 0, 1, 0, 1, 0});
+        sim.network().partition(partition);
         sim.runFor(Duration.ofSeconds(60));
         Host replacement = add("n2");
         join(replacement, sim.hosts().get(0));
         sim.runFor(Duration.ofSeconds(60));
         assertThat(node(replacement).membership().conflictingMember()).isNull();
-        sim.network().heal(cut);
+        sim.network().heal(partition);
         sim.runFor(Duration.ofMinutes(3));
         Host old = sim.hosts().get(2);
         boolean oldStays = node(old).membership().conflictingMember() == null;
         assertThat(node(replacement).membership().conflictingMember() == null).isNotEqualTo(oldStays);
-        agree(oldStays ? old : replacement);
+        assertConverged(oldStays ? old : replacement);
     }
 
     @ParameterizedTest(name = "the seed itself: {0}")
     @ValueSource(booleans = {false, true})
-    void aNodeOnTwoNetworksGivesTheAddressByWhichOthersReachIt(boolean isSeed) {
+    void multihomedNodeAdvertisesItsReachableAddress(boolean isSeed) {
         Address elsewhere = Address.ipv4(0xAC10_0001, 7946);
         if (!isSeed) cluster();
         Host host = sim.add(start -> machine("two", start, elsewhere));
@@ -200,8 +198,8 @@ class NamesTest {
         if (isSeed) join(add("other"), host);
         else join(host, sim.hosts().get(0));
         sim.runFor(Duration.ofSeconds(3));
-        for (Host each : sim.hosts())
-            assertThat(node(each).membership().member("two").address()).isEqualTo(host.address());
+        for (Host observer : sim.hosts())
+            assertThat(node(observer).membership().member("two").address()).isEqualTo(host.address());
     }
 
     @ParameterizedTest
@@ -210,34 +208,36 @@ class NamesTest {
         cluster();
         Host host = sim.hosts().get(2);
         Address old = host.address();
-        Address now = Address.ipv4((int) old.low() + 100, old.port());
+        Address newAddress = Address.ipv4((int) old.low() + 100, old.port());
         Address elsewhere = Address.ipv4(0xAC10_0001, old.port());
         sim.command(host, new MemberCommand.SetListenAddresses(List.of(elsewhere, old)));
-        sim.move(host, now);
+        sim.move(host, newAddress);
         if (!knowsAtOnce) { // its other address seems good until a peer reports where its packets come from
             sim.command(host, new MemberCommand.SetAddress(elsewhere));
             sim.runFor(Duration.ofSeconds(30));
         }
-        sim.command(host, new MemberCommand.SetListenAddresses(List.of(elsewhere, now)));
+        sim.command(host, new MemberCommand.SetListenAddresses(List.of(elsewhere, newAddress)));
         sim.runFor(Duration.ofSeconds(30));
-        for (Host each : sim.hosts()) {
-            Member member = node(each).membership().member("n2");
-            assertThat(member.address()).isEqualTo(now);
+        for (Host observer : sim.hosts()) {
+            Member member = node(observer).membership().member("n2");
+            assertThat(member.address()).isEqualTo(newAddress);
             assertThat(member.status()).isEqualTo(Status.ALIVE);
         }
     }
 
     @Test
-    void aMemberThatFailedLongAgoIsForgottenByAll() {
+    void failedMemberIsReapedAfterThreeDays() {
+        assertThat(settings.reapFailedAfterNanos()).isEqualTo(Duration.ofDays(3).toNanos());
+        Duration hour = Duration.ofMinutes(TestRuns.size(2, 60)); // an ordinary build compresses time
+        settings = settings.reapFailedAfter(hour.multipliedBy(72));
         cluster();
         sim.crash(sim.hosts().get(2));
-        sim.runFor(Duration.ofDays(2));
+        sim.runFor(hour.multipliedBy(48));
         for (Host host : sim.hosts())
             if (host.machine() != null)
                 assertThat(node(host).membership().member("n2").status()).isEqualTo(Status.FAILED);
-        sim.runFor(Duration.ofHours(26));
+        sim.runFor(hour.multipliedBy(26));
         for (Host host : sim.hosts())
-            if (host.machine() != null)
-                assertThat(node(host).membership().member("n2")).isNull();
+            if (host.machine() != null) assertThat(node(host).membership().member("n2")).isNull();
     }
 }

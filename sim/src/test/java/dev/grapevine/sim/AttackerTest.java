@@ -34,14 +34,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The power of an attacker who has no key, but can read and send packets on the cluster's network. */
-class StrangerTest {
+/** Tests against an attacker who has no key but can capture and inject packets on the cluster's network. */
+class AttackerTest {
     private static final int NODES = 6;
     private static final Address VICTIM = Address.ipv4(0x0B00_0001, 53);
 
     private final Simulation sim = Simulation.of(11);
     private final List<Event> events = new ArrayList<>();
-    private long victimsBytes;
+    private long bytesToVictim;
 
     private static byte[] key(int fill) {
         byte[] key = new byte[KeyRing.KEY_BYTES];
@@ -62,7 +62,7 @@ class StrangerTest {
                 if (effect instanceof Effect.Publish(Event event) && !(event instanceof NodeEvent.KnownPeersChanged))
                     events.add(event);
                 if (effect instanceof Effect.SendDatagram(Address to, ByteBuffer packet) && to.equals(VICTIM))
-                    victimsBytes += packet.remaining();
+                    bytesToVictim += packet.remaining();
             }
         });
         sim.runFor(Duration.ofSeconds(10));
@@ -84,7 +84,7 @@ class StrangerTest {
         return live;
     }
 
-    private void busy() {
+    private void generateTraffic() {
         List<Host> hosts = sim.hosts();
         sim.command(hosts.get(1), new PublishRumor(new byte[50]));
         sim.command(hosts.get(2), new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[300]));
@@ -95,24 +95,24 @@ class StrangerTest {
     }
 
     @Test
-    void recordedPacketsThatAreSentAgainHaveNoEffect() {
-        PacketCapture tap = PacketCapture.on(sim, 5_000);
+    void replayedPacketsAreIgnored() {
+        PacketCapture capture = PacketCapture.on(sim, 5_000);
         cluster(KeyRing.of(key(1)));
-        busy();
+        generateTraffic();
         assertThat(events).hasSizeGreaterThanOrEqualTo(4 * NODES - 1); // a rumor, a message, a query, a leave
         Host restarted = sim.hosts().get(4);
-        for (Duration later : List.of(Duration.ofSeconds(1), Duration.ofMinutes(2), Duration.ofHours(1))) {
-            sim.runFor(later);
+        for (Duration delay : List.of(Duration.ofSeconds(1), Duration.ofMinutes(2), Duration.ofHours(1))) {
+            sim.runFor(delay);
             events.clear();
-            tap.replayAll(null, null);
+            capture.replayAll(null, null);
             sim.runFor(Duration.ofSeconds(20));
             for (Host host : sim.hosts()) {
-                tap.replayAll(null, host.address());
+                capture.replayAll(null, host.address());
                 sim.runFor(Duration.ofSeconds(5));
             }
-            assertThat(events).as("%s later", later).isEmpty();
+            assertThat(events).as("%s later", delay).isEmpty();
             assertThat(liveMembers().subList(0, NODES - 1)).containsOnly(NODES - 1);
-            // The node has forgotten which packets arrived, and still accepts no old ones.
+            // A restart loses the replay window, but old packets must still be rejected.
             sim.crash(restarted);
             sim.restart(restarted);
             join(restarted);
@@ -120,38 +120,38 @@ class StrangerTest {
         }
     }
 
-    /** No later packet overtakes them, and the receiver has never seen them. */
+    /** The replay window cannot catch these packets: the receiver has seen neither them nor any later one. */
     @Test
-    void theLastPacketsOfAProcessCannotBeHeldBackForDays() {
+    void packetsDelayedByHoursAreRejected() {
         cluster(KeyRing.of(key(1)));
         Host sender = sim.hosts().get(2);
-        PacketCapture tap = PacketCapture.on(sim, 1_000_000);
+        PacketCapture capture = PacketCapture.on(sim, 1_000_000);
         sim.setOutboundLoss(sender, new Loss.Independent(1));
         sim.command(sender, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[3]));
         sim.runFor(Duration.ofMillis(10));
         sim.crash(sender);
         sim.runFor(Duration.ofHours(13));
         events.clear();
-        tap.replayAll(null, null);
+        capture.replayAll(null, null);
         sim.runFor(Duration.ofSeconds(5));
         assertThat(events).isEmpty();
     }
 
     @Test
-    void aMemberThatWasSilentForLongProvesThatItStillRuns() {
+    void memberRejoinsAfterHoursOfIsolation() {
         cluster(KeyRing.of(key(1)));
-        Host away = sim.hosts().get(2);
-        sim.setOutboundLoss(away, new Loss.Independent(1));
-        sim.setInboundLoss(away, new Loss.Independent(1));
+        Host isolated = sim.hosts().get(2);
+        sim.setOutboundLoss(isolated, new Loss.Independent(1));
+        sim.setInboundLoss(isolated, new Loss.Independent(1));
         sim.runFor(Duration.ofHours(13));
-        sim.setOutboundLoss(away, Loss.NONE);
-        sim.setInboundLoss(away, Loss.NONE);
+        sim.setOutboundLoss(isolated, Loss.NONE);
+        sim.setInboundLoss(isolated, Loss.NONE);
         sim.runFor(Duration.ofMinutes(2));
         assertThat(liveMembers()).containsOnly(NODES);
     }
 
-    /** Repeats on its own connection what another node sent on one. */
-    private record Parrot(Address to, byte[] received) implements Machine {
+    /** Replays the bytes of a captured TCP connection on a new one. */
+    private record ConnectionReplayer(Address to, byte[] received) implements Machine {
         @Override
         public void handle(Input input, long nowNanos, Effects effects) {
             if (input instanceof Input.CommandReceived) effects.add(new Effect.OpenStream(1, to, 1_000_000_000L));
@@ -166,17 +166,17 @@ class StrangerTest {
     }
 
     @Test
-    void aRecordedConnectionHasNoEffectWhenItIsRepeated() {
+    void replayedConnectionIsIgnored() {
         cluster(KeyRing.of(key(1)));
         Map<String, Address> streams = new LinkedHashMap<>();
-        Map<String, ByteArrayOutputStream> said = new LinkedHashMap<>();
+        Map<String, ByteArrayOutputStream> written = new LinkedHashMap<>();
         sim.observe(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.OpenStream(long stream, Address to, long timeout))
                     streams.put(host.index() + "/" + stream, to);
                 if (effect instanceof Effect.WriteStream(long stream, ByteBuffer bytes) && stream > 0)
-                    said.computeIfAbsent(host.index() + "/" + stream, none -> new ByteArrayOutputStream())
+                    written.computeIfAbsent(host.index() + "/" + stream, absent -> new ByteArrayOutputStream())
                             .write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
             }
         });
@@ -185,35 +185,35 @@ class StrangerTest {
         sim.runFor(Duration.ofMinutes(5));
         assertThat(events).hasSize(2 * NODES);
         events.clear();
-        Map<String, ByteArrayOutputStream> recorded = new LinkedHashMap<>(said);
+        Map<String, ByteArrayOutputStream> recorded = new LinkedHashMap<>(written);
         assertThat(recorded).hasSizeGreaterThanOrEqualTo(NODES - 1);
         recorded.forEach((stream, bytes) -> {
             Address to = Objects.requireNonNull(streams.get(stream));
-            sim.command(sim.add(start -> new Parrot(to, bytes.toByteArray())), new MemberCommand.Leave());
+            sim.command(sim.add(start -> new ConnectionReplayer(to, bytes.toByteArray())), new MemberCommand.Leave());
         });
         sim.runFor(Duration.ofMinutes(1));
         assertThat(events).isEmpty();
     }
 
-    @ParameterizedTest(name = "sealed: {0}")
+    @ParameterizedTest(name = "encrypted: {0}")
     @ValueSource(booleans = {false, true})
-    void anAddressThatHasNotAnsweredGetsAtMostThriceWhatItSent(boolean sealed) {
-        PacketCapture tap = PacketCapture.on(sim, 5_000);
-        cluster(sealed ? KeyRing.of(key(1)) : null);
-        busy();
-        Host fresh = sim.add(node(sealed ? KeyRing.of(key(1)) : null)); // knows none of the packets
+    void amplificationToAnUnvalidatedAddressIsAtMostThreefold(boolean encrypted) {
+        PacketCapture capture = PacketCapture.on(sim, 5_000);
+        cluster(encrypted ? KeyRing.of(key(1)) : null);
+        generateTraffic();
+        Host fresh = sim.add(node(encrypted ? KeyRing.of(key(1)) : null)); // has seen none of the packets
         join(fresh);
         sim.runFor(Duration.ofSeconds(5));
         for (Host host : List.of(sim.hosts().get(1), fresh)) {
-            long sent = tap.replayAll(VICTIM, host.address());
+            long sent = capture.replayAll(VICTIM, host.address());
             sim.runFor(Duration.ofMinutes(1));
-            assertThat(victimsBytes).isBetween(1L, 3 * sent);
-            victimsBytes = 0;
+            assertThat(bytesToVictim).isBetween(1L, 3 * sent);
+            bytesToVictim = 0;
         }
     }
 
     @Test
-    void nobodyUsesTheOldKeyAfterARotation() {
+    void oldKeyIsUnusedAfterRotation() {
         cluster(KeyRing.of(key(1)));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
@@ -223,7 +223,7 @@ class StrangerTest {
             sim.command(host, new NodeCommand.RemoveKey(key(1)));
             sim.runFor(Duration.ofSeconds(10));
         }
-        assertThat(refused()).isEmpty();
+        assertThat(rejections()).isEmpty();
     }
 
     @Test
@@ -249,43 +249,43 @@ class StrangerTest {
     }
 
     @Test
-    void aNodeThatForgetsSendersLosesNoMembers() {
+    void evictingSenderStateLosesNoMembers() {
         cluster(KeyRing.of(key(1)));
-        PacketCapture tap = PacketCapture.on(sim, 1_000);
+        PacketCapture capture = PacketCapture.on(sim, 1_000);
         sim.command(sim.hosts().get(1), new PublishRumor(new byte[50]));
-        // A clock that jumps again and again makes a node another sender each time, as thousands of restarts would.
+        // Each clock jump gives the node a new sender identity, like thousands of restarts would.
         for (int i = 0; i < 4_500; i++) {
             sim.setWallOffset(sim.hosts().get(2), i % 2 * 20_000);
             sim.runFor(Duration.ofMillis(1_500));
             if (i == 10) events.clear();
         }
         assertThat(liveMembers()).containsOnly(NODES);
-        tap.replayAll(null, null);
+        capture.replayAll(null, null);
         sim.runFor(Duration.ofSeconds(20));
         assertThat(events).isEmpty();
     }
 
     @Test
-    void bothSidesReportProtocolsThatDoNotMatch() {
+    void bothSidesReportEncryptionMismatch() {
         cluster(KeyRing.of(key(1)));
-        Host wrong = sim.add(node(KeyRing.of(key(2))));
-        Host clear = sim.add(node(null));
-        join(wrong);
-        join(clear);
+        Host wrongKey = sim.add(node(KeyRing.of(key(2))));
+        Host plaintext = sim.add(node(null));
+        join(wrongKey);
+        join(plaintext);
         events.clear();
         sim.runFor(Duration.ofSeconds(50));
         Address seed = sim.hosts().getFirst().address();
-        assertThat(refused())
+        assertThat(rejections())
                 .containsExactlyInAnyOrder(
-                        new NodeEvent.PacketsRejected(wrong.address(), Reason.UNKNOWN_KEY, 1),
+                        new NodeEvent.PacketsRejected(wrongKey.address(), Reason.UNKNOWN_KEY, 1),
                         new NodeEvent.PacketsRejected(seed, Reason.UNKNOWN_KEY, 1),
-                        new NodeEvent.PacketsRejected(clear.address(), Reason.ENCRYPTION_MISMATCH, 1),
+                        new NodeEvent.PacketsRejected(plaintext.address(), Reason.ENCRYPTION_MISMATCH, 1),
                         new NodeEvent.PacketsRejected(seed, Reason.ENCRYPTION_MISMATCH, 1));
         sim.runFor(Duration.ofMinutes(1));
-        assertThat(refused()).as("once a minute each").hasSize(8);
+        assertThat(rejections()).as("once a minute each").hasSize(8);
     }
 
-    private List<Event> refused() {
+    private List<Event> rejections() {
         return events.stream()
                 .filter(NodeEvent.PacketsRejected.class::isInstance)
                 .toList();

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class PeriodOracleTest {
+class ConvergenceEstimateTest {
     @ParameterizedTest(name = "{0} nodes, {1}, fanout {2}: {3} periods")
     @CsvSource({
         "100, push, 1, 9.75",
@@ -19,31 +19,31 @@ class PeriodOracleTest {
         "1000, push-pull, 3, 2.05"
     })
     void meansAgreeWithAnIndependentMonteCarlo(int nodes, String exchange, int fanout, double expected) {
-        ConvergenceEstimate oracle = ConvergenceEstimate.estimate(
+        ConvergenceEstimate estimate = ConvergenceEstimate.estimate(
                 nodes, Exchange.of(exchange), fanout, ContactOrder.SEQUENTIAL, 1, 1, 1500, 11);
-        double tolerance = 4 * oracle.sd() / Math.sqrt(oracle.runs()) + 0.02;
-        assertThat(oracle.mean()).isBetween(expected - tolerance, expected + tolerance);
+        double tolerance = 4 * estimate.sd() / Math.sqrt(estimate.runs()) + 0.02;
+        assertThat(estimate.mean()).isBetween(expected - tolerance, expected + tolerance);
     }
 
     @Test
-    void callingPeersAtOnceIsSlowerThanOneAfterTheOther() {
-        ConvergenceEstimate atOnce =
+    void concurrentContactsConvergeSlowerThanSequentialOnes() {
+        ConvergenceEstimate concurrent =
                 ConvergenceEstimate.estimate(100, Exchange.PUSH_PULL, 3, ContactOrder.CONCURRENT, 1, 1, 500, 3);
-        ConvergenceEstimate inTurn =
+        ConvergenceEstimate sequential =
                 ConvergenceEstimate.estimate(100, Exchange.PUSH_PULL, 3, ContactOrder.SEQUENTIAL, 1, 1, 500, 3);
-        assertThat(atOnce.mean()).isGreaterThan(inTurn.mean() + 0.3);
+        assertThat(concurrent.mean()).isGreaterThan(sequential.mean() + 0.3);
     }
 
     @Test
     void aSingleNodeNeedsNoTime() {
-        ConvergenceEstimate oracle =
+        ConvergenceEstimate estimate =
                 ConvergenceEstimate.estimate(1, Exchange.PUSH, 1, ContactOrder.CONCURRENT, 1, 1, 2, 1);
-        assertThat(oracle.mean()).isZero();
-        assertThat(oracle.sd()).isZero();
+        assertThat(estimate.mean()).isZero();
+        assertThat(estimate.sd()).isZero();
     }
 
     @Test
-    void theSameSeedGivesTheSameFigures() {
+    void theSameSeedGivesTheSameEstimate() {
         ConvergenceEstimate first =
                 ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 5);
         assertThat(ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 5))
@@ -53,7 +53,7 @@ class PeriodOracleTest {
     }
 
     @Test
-    void impossibleSettingsAreRefused() {
+    void invalidSettingsAreRejected() {
         assertThatThrownBy(() -> ConvergenceEstimate.estimate(3, Exchange.PUSH, 3, ContactOrder.CONCURRENT, 1, 1, 2, 1))
                 .hasMessageContaining("fanout");
         assertThatThrownBy(() -> ConvergenceEstimate.estimate(3, Exchange.PUSH, 1, ContactOrder.CONCURRENT, 0, 1, 2, 1))

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Seeds given as a name that stands for several nodes, as a headless service of Kubernetes does. */
-class SeedNamesTest {
+/** Tests seeds given as a DNS name that resolves to several nodes, like a Kubernetes headless service. */
+class DnsSeedsTest {
     private static final String NAME = "grapevine.default.svc";
 
     private final Simulation sim = Simulation.of(5);
@@ -42,7 +42,7 @@ class SeedNamesTest {
 
     @ParameterizedTest(name = "{0} nodes")
     @ValueSource(ints = {2, 5, 60})
-    void aNameThatStandsForAllNodesLeadsToTheOthers(int nodes) {
+    void nodesJoinThroughANameThatResolvesToAll(int nodes) {
         add(nodes);
         sim.network().setDnsRecord(NAME, addresses(0, nodes));
         join(0, nodes);
@@ -62,21 +62,21 @@ class SeedNamesTest {
     }
 
     @Test
-    void halvesThatFormedApartBehindOneNameMeet() {
+    void clustersFormedDuringAPartitionMerge() {
         add(8);
         sim.network().setDnsRecord(NAME, addresses(0, 8));
-        Partition cut = new Partition.Groups(new int[] {0, 0, 0, 0, 1, 1, 1, 1});
-        sim.network().partition(cut);
+        Partition partition = new Partition.Groups(new int[] {0, 0, 0, 0, 1, 1, 1, 1});
+        sim.network().partition(partition);
         join(0, 8);
         sim.runFor(Duration.ofSeconds(20));
         assertThat(liveMembers()).containsOnly(4);
-        sim.network().heal(cut);
+        sim.network().heal(partition);
         sim.runFor(Duration.ofMinutes(2));
         assertThat(liveMembers()).containsOnly(8);
     }
 
     @Test
-    void aClusterFindsAnotherThatItsNameStandsForOnlyLater() {
+    void clustersMergeAfterTheDnsRecordChanges() {
         add(6);
         sim.network().setDnsRecord(NAME, addresses(0, 3));
         join(0, 3);

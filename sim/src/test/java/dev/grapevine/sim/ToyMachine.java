@@ -16,16 +16,19 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 
-/** Push rumor mongering with feedback and a counter (Demers et al. 1987, §1.4) over bytes, as a machine for tests. */
-final class Toy implements Machine {
+/**
+ * A minimal machine for testing the simulator: push rumor mongering with feedback and a counter (Demers et al. 1987,
+ * §1.4).
+ */
+final class ToyMachine implements Machine {
     record Publish(long id) implements Command {}
 
-    record Heard(long id, long atNanos) implements Event {}
+    record Received(long id, long atNanos) implements Event {}
 
-    record Slept(long nanos) implements Event {}
+    record Paused(long nanos) implements Event {}
 
-    /** Something that a stream did, for the tests of streams. */
-    record Stream(String what) implements Event {}
+    /** Reports a stream input, for the TCP tests. */
+    record StreamEvent(String description) implements Event {}
 
     record Open(Address to, int bytes, boolean thenClose) implements Command {}
 
@@ -36,18 +39,18 @@ final class Toy implements Machine {
     private final List<Address> peers;
     private final RandomGenerator random;
     private final Map<Long, Long> known = new LinkedHashMap<>();
-    private final Map<Long, Integer> wasted = new LinkedHashMap<>();
+    private final Map<Long, Integer> redundantPushes = new LinkedHashMap<>();
     private final Map<Long, Open> opening = new LinkedHashMap<>();
     private long nextRoundNanos;
     private long nextStream = 1;
     private long received;
 
-    Toy(List<Address> peers, RandomGenerator random) {
+    ToyMachine(List<Address> peers, RandomGenerator random) {
         this.peers = new ArrayList<>(peers);
         this.random = random;
     }
 
-    /** A cluster of toys that know each other. */
+    /** Creates a simulation of fully meshed toy machines. */
     static Simulation cluster(int nodes, long seed) {
         Simulation sim = Simulation.of(seed);
         List<Address> all = new ArrayList<>();
@@ -55,7 +58,7 @@ final class Toy implements Machine {
         for (Address address : all) {
             List<Address> others = new ArrayList<>(all);
             others.remove(address);
-            sim.add(address, start -> new Toy(others, start.random()));
+            sim.add(address, start -> new ToyMachine(others, start.random()));
         }
         return sim;
     }
@@ -77,7 +80,7 @@ final class Toy implements Machine {
             case Input.Tick() -> {
                 if (nowNanos >= nextRoundNanos) push(nowNanos, effects);
             }
-            case Input.Paused(long lost) -> effects.add(new Effect.Publish(new Slept(lost)));
+            case Input.Paused(long pausedNanos) -> effects.add(new Effect.Publish(new Paused(pausedNanos)));
             case Input.WallClock ignored -> {}
             case Input.Resolved resolved -> report(effects, resolved.toString());
             case Input.StreamAccepted(long stream, Address from) -> report(effects, "accepted " + from.host());
@@ -108,40 +111,40 @@ final class Toy implements Machine {
         if (packet.remaining() != 13) return;
         byte kind = packet.get();
         long id = packet.getLong();
-        // Without a check, each corrupted id would be a new rumor, and those multiply faster than they die.
-        if (packet.getInt() != check(kind, id)) return;
+        // Without a checksum, each corrupted ID would become a new rumor, and those multiply faster than they die out.
+        if (packet.getInt() != checksum(kind, id)) return;
         if (kind == 1 && known.containsKey(id)) send(from, (byte) 2, id, effects);
         else if (kind == 1) learn(id, nowNanos, effects);
-        else if (kind == 2) wasted.computeIfPresent(id, (key, count) -> count + 1 < INTEREST_LIMIT ? count + 1 : null);
+        else if (kind == 2) redundantPushes.computeIfPresent(id, (key, count) -> count + 1 < INTEREST_LIMIT ? count + 1 : null);
     }
 
     private void learn(long id, long nowNanos, Effects effects) {
         if (known.putIfAbsent(id, nowNanos) != null) return;
-        wasted.put(id, 0);
+        redundantPushes.put(id, 0);
         nextRoundNanos = Math.min(nextRoundNanos, nowNanos + ROUND_NANOS);
-        effects.add(new Effect.Publish(new Heard(id, nowNanos)));
+        effects.add(new Effect.Publish(new Received(id, nowNanos)));
     }
 
     private void push(long nowNanos, Effects effects) {
         Collections.shuffle(peers, random);
-        for (long id : wasted.keySet())
+        for (long id : redundantPushes.keySet())
             for (Address peer : peers.subList(0, Math.min(FANOUT, peers.size()))) send(peer, (byte) 1, id, effects);
-        nextRoundNanos = wasted.isEmpty() ? Long.MAX_VALUE : nowNanos + ROUND_NANOS;
+        nextRoundNanos = redundantPushes.isEmpty() ? Long.MAX_VALUE : nowNanos + ROUND_NANOS;
     }
 
     private static void send(Address to, byte kind, long id, Effects effects) {
         effects.add(new Effect.SendDatagram(
                 to,
-                effects.buffer(13).put(kind).putLong(id).putInt(check(kind, id)).flip()));
+                effects.buffer(13).put(kind).putLong(id).putInt(checksum(kind, id)).flip()));
     }
 
-    private static int check(byte kind, long id) {
+    private static int checksum(byte kind, long id) {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(9).put(kind).putLong(id).flip());
         return (int) crc.getValue();
     }
 
-    private static void report(Effects effects, String what) {
-        effects.add(new Effect.Publish(new Stream(what)));
+    private static void report(Effects effects, String description) {
+        effects.add(new Effect.Publish(new StreamEvent(description)));
     }
 }

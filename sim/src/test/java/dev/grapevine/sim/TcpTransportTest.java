@@ -6,27 +6,27 @@ import dev.grapevine.core.Address;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-class StreamsTest {
-    private final Simulation sim = Toy.cluster(3, 1);
+class TcpTransportTest {
+    private final Simulation sim = ToyMachine.cluster(3, 1);
     private final EventLog log = EventLog.of(sim);
     private final Host client = sim.hosts().get(0);
     private final Host server = sim.hosts().get(1);
 
     private void open(int bytes, boolean thenClose) {
         sim.runFor(Duration.ofMillis(1));
-        sim.command(client, new Toy.Open(server.address(), bytes, thenClose));
+        sim.command(client, new ToyMachine.Open(server.address(), bytes, thenClose));
     }
 
     @Test
-    void bytesArriveWholeAndBothSidesClose() {
+    void allBytesArriveAndBothSidesClose() {
         open(1_000_000, true);
         sim.runFor(Duration.ofSeconds(1));
         assertThat(log.lines)
-                .containsSubsequence("0 Stream[what=connected]", "1 Stream[what=ended after 1000000]")
+                .containsSubsequence("0 StreamEvent[description=connected]", "1 StreamEvent[description=ended after 1000000]")
                 .contains(
-                        "1 Stream[what=accepted 10.0.0.1]",
-                        "0 Stream[what=closed REMOTE]",
-                        "1 Stream[what=closed REMOTE]");
+                        "1 StreamEvent[description=accepted 10.0.0.1]",
+                        "0 StreamEvent[description=closed REMOTE]",
+                        "1 StreamEvent[description=closed REMOTE]");
     }
 
     @Test
@@ -34,37 +34,37 @@ class StreamsTest {
         sim.network().link(Link.LAN.loss(0.2));
         open(1_000_000, true);
         sim.runFor(Duration.ofSeconds(50));
-        assertThat(log.lines).contains("1 Stream[what=ended after 1000000]");
+        assertThat(log.lines).contains("1 StreamEvent[description=ended after 1000000]");
     }
 
     @Test
     void aDrainedStreamIsReported() {
         open(10, false);
         sim.runFor(Duration.ofSeconds(1));
-        assertThat(log.lines).contains("0 Stream[what=drained]");
+        assertThat(log.lines).contains("0 StreamEvent[description=drained]");
     }
 
     @Test
-    void aCrashedHostRefusesAndASilentOneTimesOut() {
+    void crashedHostRefusesAndPoweredOffHostTimesOut() {
         sim.runFor(Duration.ofMillis(1));
         sim.crash(server);
         open(10, true);
         sim.runFor(Duration.ofSeconds(1));
-        assertThat(log.lines).containsExactly("0 Stream[what=closed REFUSED]");
+        assertThat(log.lines).containsExactly("0 StreamEvent[description=closed REFUSED]");
         sim.powerOff(server);
         open(10, true);
         sim.runFor(Duration.ofSeconds(4));
         assertThat(log.lines).hasSize(1);
         sim.runFor(Duration.ofSeconds(2));
-        assertThat(log.lines).contains("0 Stream[what=closed TIMED_OUT]");
+        assertThat(log.lines).contains("0 StreamEvent[description=closed TIMED_OUT]");
     }
 
     @Test
     void anAddressWithoutAHostTimesOut() {
         sim.runFor(Duration.ofMillis(1));
-        sim.command(client, new Toy.Open(Address.ipv4(0x0B00_0001, 1), 1, true));
+        sim.command(client, new ToyMachine.Open(Address.ipv4(0x0B00_0001, 1), 1, true));
         sim.runFor(Duration.ofSeconds(6));
-        assertThat(log.lines).containsExactly("0 Stream[what=closed TIMED_OUT]");
+        assertThat(log.lines).containsExactly("0 StreamEvent[description=closed TIMED_OUT]");
     }
 
     @Test
@@ -73,29 +73,29 @@ class StreamsTest {
         sim.runFor(Duration.ofSeconds(1));
         sim.crash(server);
         sim.runFor(Duration.ofSeconds(1));
-        assertThat(log.lines).contains("0 Stream[what=closed RESET]");
+        assertThat(log.lines).contains("0 StreamEvent[description=closed RESET]");
     }
 
     @Test
-    void aCutStallsAStreamAndTheHealLetsItGoOn() {
+    void partitionStallsAStreamUntilItHeals() {
         open(10, true);
-        Partition cut = Partition.split(3, 3);
-        sim.network().partition(cut);
+        Partition partition = Partition.split(3, 3);
+        sim.network().partition(partition);
         sim.runFor(Duration.ofSeconds(2));
         assertThat(log.count("accepted")).isZero();
-        sim.network().heal(cut);
+        sim.network().heal(partition);
         sim.runFor(Duration.ofSeconds(3));
-        assertThat(log.lines).contains("1 Stream[what=ended after 10]");
+        assertThat(log.lines).contains("1 StreamEvent[description=ended after 10]");
     }
 
     @Test
     void blockedDatagramsLeaveStreamsOpen() {
         sim.network().partition(Partition.split(3, 3), Partition.Scope.UDP);
         open(10, true);
-        sim.command(client, new Toy.Publish(1));
+        sim.command(client, new ToyMachine.Publish(1));
         sim.runFor(Duration.ofSeconds(1));
-        assertThat(log.lines).contains("1 Stream[what=ended after 10]");
-        assertThat(log.count("Heard")).isEqualTo(1);
+        assertThat(log.lines).contains("1 StreamEvent[description=ended after 10]");
+        assertThat(log.count("Received")).isEqualTo(1);
     }
 
     @Test
@@ -114,6 +114,6 @@ class StreamsTest {
         sim.runFor(Duration.ofSeconds(9));
         assertThat(log.count("ended")).isZero();
         sim.runFor(Duration.ofSeconds(3));
-        assertThat(log.lines).contains("1 Stream[what=ended after 1000000]");
+        assertThat(log.lines).contains("1 StreamEvent[description=ended after 1000000]");
     }
 }

@@ -3,19 +3,19 @@ package dev.grapevine.sim.broadcast;
 import java.util.random.RandomGenerator;
 
 /**
- * How many nodes a message reached, and its cost.
+ * The coverage and cost of one broadcast.
  *
- * @param living nodes that could receive it, its sender included
- * @param reached how many of those did, its sender included
- * @param payloads sent
- * @param control other messages sent
- * @param lastHop longest path
- * @param hops of all deliveries together
+ * @param live nodes that could receive it, including the sender
+ * @param reached nodes that did, including the sender
+ * @param payloads payload messages sent
+ * @param control control messages sent
+ * @param lastHop the longest delivery path
+ * @param hops the sum of all delivery path lengths
  */
-public record Reach(int living, int reached, long payloads, long control, int lastHop, long hops) {
-    /** Share of the other nodes that received it. */
+public record BroadcastResult(int live, int reached, long payloads, long control, int lastHop, long hops) {
+    /** Returns the fraction of the other live nodes that received the message. */
     public double coverage() {
-        return living <= 1 ? 1 : (reached - 1) / (double) (living - 1);
+        return live <= 1 ? 1 : (reached - 1) / (double) (live - 1);
     }
 
     public double payloadsPerDelivery() {
@@ -30,25 +30,22 @@ public record Reach(int living, int reached, long payloads, long control, int la
         return hops / (double) Math.max(1, reached - 1);
     }
 
-    /**
-     * Each node forwards the message once, to all neighbours but the one it came from: eager push over the overlay, or
-     * a flood.
-     */
-    public static Reach flood(PartialViews views, int sender) {
+    /** Floods the overlay: each node forwards the message once, to all neighbors except its sender. */
+    public static BroadcastResult flood(PartialViews views, int sender) {
         int[][] to = new int[views.size()][];
         for (int i = 0; i < to.length; i++) to[i] = views.isDown(i) ? new int[0] : views.neighbors(i);
         return spread(views, sender, (node, from) -> to[node]);
     }
 
-    /** Each node forwards the message once, to {@code fanout} random members: infect and die, over a full view. */
-    public static Reach push(PartialViews views, int sender, int fanout, RandomGenerator random) {
+    /** Runs infect-and-die over a full view: each node forwards the message once, to {@code fanout} random members. */
+    public static BroadcastResult push(PartialViews views, int sender, int fanout, RandomGenerator random) {
         return spread(views, sender, (node, from) -> {
-            int[] drawn = new int[fanout];
+            int[] targets = new int[fanout];
             for (int i = 0; i < fanout; i++) {
                 int other = random.nextInt(views.size() - 1);
-                drawn[i] = other < node ? other : other + 1;
+                targets[i] = other < node ? other : other + 1;
             }
-            return drawn;
+            return targets;
         });
     }
 
@@ -56,7 +53,7 @@ public record Reach(int living, int reached, long payloads, long control, int la
         int[] of(int node, int from);
     }
 
-    private static Reach spread(PartialViews views, int sender, Targets targets) {
+    private static BroadcastResult spread(PartialViews views, int sender, Targets targets) {
         int size = views.size();
         int[] hop = new int[size]; // plus one; 0 for not reached
         int[] from = new int[size];
@@ -65,8 +62,8 @@ public record Reach(int living, int reached, long payloads, long control, int la
         int tail = 0;
         long payloads = 0;
         long hops = 0;
-        int living = 0;
-        for (int i = 0; i < size; i++) if (!views.isDown(i)) living++;
+        int live = 0;
+        for (int i = 0; i < size; i++) if (!views.isDown(i)) live++;
         hop[sender] = 1;
         from[sender] = -1;
         queue[tail++] = sender;
@@ -84,6 +81,6 @@ public record Reach(int living, int reached, long payloads, long control, int la
                 queue[tail++] = to;
             }
         }
-        return new Reach(living, tail, payloads, 0, lastHop, hops);
+        return new BroadcastResult(live, tail, payloads, 0, lastHop, hops);
     }
 }

@@ -7,12 +7,12 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-class AgendaTest {
+class EventQueueTest {
     private record Entry(long at, int order) {}
 
     @Test
-    void entriesComeOutByTimeAndThenInTheOrderOfAdding() {
-        EventQueue agenda = new EventQueue();
+    void ordersByTimeThenByInsertion() {
+        EventQueue queue = new EventQueue();
         PriorityQueue<Entry> expected =
                 new PriorityQueue<>(Comparator.comparingLong(Entry::at).thenComparingInt(Entry::order));
         SplittableRandom random = new SplittableRandom(1);
@@ -20,22 +20,22 @@ class AgendaTest {
         for (int i = 0; i < 200_000; i++) {
             if (i < 5_000 || random.nextInt(100) < 50) {
                 long at = now + random.nextInt(50);
-                agenda.add(at, EventQueue.TICK, i, 7, null);
+                queue.add(at, EventQueue.TICK, i, 7, null);
                 expected.add(new Entry(at, i));
-            } else if (agenda.poll()) {
+            } else if (queue.poll()) {
                 Entry first = expected.remove();
-                assertThat(agenda.atNanos).isEqualTo(first.at());
-                assertThat(agenda.host).isEqualTo(first.order());
-                now = agenda.atNanos;
+                assertThat(queue.atNanos).isEqualTo(first.at());
+                assertThat(queue.host).isEqualTo(first.order());
+                now = queue.atNanos;
             }
         }
-        assertThat(agenda.size()).isEqualTo(expected.size());
+        assertThat(queue.size()).isEqualTo(expected.size());
     }
 
     @Test
-    void anEmptyAgendaHasNothingDue() {
-        EventQueue agenda = new EventQueue();
-        assertThat(agenda.poll()).isFalse();
-        assertThat(agenda.nextNanos()).isEqualTo(Long.MAX_VALUE);
+    void emptyQueueHasNoNextEvent() {
+        EventQueue queue = new EventQueue();
+        assertThat(queue.poll()).isFalse();
+        assertThat(queue.nextNanos()).isEqualTo(Long.MAX_VALUE);
     }
 }

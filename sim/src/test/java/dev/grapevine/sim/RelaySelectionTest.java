@@ -17,19 +17,19 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Members know their coordinates, and ask helpers on the path to a member to probe it. */
-class NearHelpersTest {
+/** Tests that indirect probes use network coordinates to prefer relays on the path to the target. */
+class RelaySelectionTest {
     private static final int NODES = 30;
     private static final long MS = 1_000_000;
 
-    /** Adds up the times from a request for help to the first answer, if that comes through a helper. */
-    private static final class Help implements Observer {
+    /** Sums the times from a ping-req to the first ack, if that ack comes through a relay. */
+    private static final class IndirectProbeTimer implements Observer {
         private record Probe(int host, int sequence) {}
 
         private record Request(long atNanos, Address target) {}
 
-        private final Map<Probe, Request> open = new HashMap<>();
-        long answers;
+        private final Map<Probe, Request> pending = new HashMap<>();
+        long acks;
         long nanos;
 
         @Override
@@ -37,7 +37,7 @@ class NearHelpersTest {
             if (!(effect instanceof Effect.SendDatagram(Address to, ByteBuffer packet))) return;
             node(host).peek(packet, message -> {
                 if (message instanceof Message.PingRequest(int sequence, int tag, Address target))
-                    open.put(new Probe(host.index(), sequence), new Request(atNanos, target));
+                    pending.put(new Probe(host.index(), sequence), new Request(atNanos, target));
             });
         }
 
@@ -46,16 +46,16 @@ class NearHelpersTest {
             if (!(input instanceof Input.Datagram(Address from, ByteBuffer packet))) return;
             node(host).peek(packet, message -> {
                 if (!(message instanceof Message.Ack ack)) return;
-                Request request = open.remove(new Probe(host.index(), ack.sequence()));
+                Request request = pending.remove(new Probe(host.index(), ack.sequence()));
                 if (request == null || request.target().equals(from)) return;
-                answers++;
+                acks++;
                 nanos += atNanos - request.atNanos();
             });
         }
     }
 
-    /** Mean time from a request for help to the answer, milliseconds. */
-    private static double helpMillis(boolean near, long seed) {
+    /** Returns the mean latency of indirect probes in milliseconds. */
+    private static double indirectProbeMillis(boolean near, long seed) {
         Simulation sim = Simulation.of(seed);
         long[][] sites = {{MS, 40 * MS, 75 * MS}, {40 * MS, MS, 60 * MS}, {75 * MS, 60 * MS, MS}};
         sim.network().link(Link.LAN.latency(new Latency.Matrix(sites)));
@@ -65,12 +65,12 @@ class NearHelpersTest {
         for (Host host : sim.hosts()) sim.command(host, new MemberCommand.Join(List.of(first)));
         sim.runFor(Duration.ofSeconds(300)); // until all nodes know the coordinates of the others
         for (Host host : sim.hosts()) if (!near) node(host).membership().preferRelays((relay, target) -> -1);
-        Help help = new Help();
-        sim.observe(help);
+        IndirectProbeTimer timer = new IndirectProbeTimer();
+        sim.observe(timer);
         sim.network().link(Link.LAN.latency(new Latency.Matrix(sites)).loss(0.2));
         sim.runFor(Duration.ofSeconds(300));
-        assertThat(help.answers).isGreaterThan(100);
-        return help.nanos / 1e6 / help.answers;
+        assertThat(timer.acks).isGreaterThan(100);
+        return timer.nanos / 1e6 / timer.acks;
     }
 
     private static NodeMachine node(Host host) {
@@ -78,13 +78,13 @@ class NearHelpersTest {
     }
 
     @Test
-    void helpComesSoonerFromMembersOnTheWay() {
-        double drawn = 0;
+    void nearbyRelaysAnswerFasterThanRandomOnes() {
+        double random = 0;
         double near = 0;
-        for (int seed = 1; seed <= 8; seed++) { // single ones differ by 4 %
-            drawn += helpMillis(false, seed);
-            near += helpMillis(true, seed);
+        for (int seed = 1; seed <= 8; seed++) { // individual seeds vary by 4 %
+            random += indirectProbeMillis(false, seed);
+            near += indirectProbeMillis(true, seed);
         }
-        assertThat(near).isLessThan(0.95 * drawn); // measured: 0.92
+        assertThat(near).isLessThan(0.95 * random); // measured: 0.92
     }
 }
