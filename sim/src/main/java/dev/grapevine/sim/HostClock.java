@@ -28,8 +28,7 @@ final class HostClock {
     /** Sets the drift from now on, in parts per billion; negative is slower. */
     void drift(long simNanos, long ppb) {
         if (ppb <= -BILLION / 2 || ppb >= BILLION / 2)
-            throw new IllegalArgumentException(
-                    "drift must be above -50% and below 50%: " + ppb + " ppb");
+            throw new IllegalArgumentException("drift must be above -50% and below 50%: " + ppb + " ppb");
         baseLocalNanos = localNanos(simNanos);
         baseSimNanos = simNanos;
         driftPpb = ppb;

@@ -86,7 +86,8 @@ public sealed interface Latency {
     record Distance(long baseNanos, long sideNanos, long seed) implements Latency {
         public Distance {
             if (baseNanos < 0 || sideNanos < 0)
-                throw new IllegalArgumentException("baseNanos and sideNanos must not be negative: " + baseNanos + ", " + sideNanos);
+                throw new IllegalArgumentException(
+                        "baseNanos and sideNanos must not be negative: " + baseNanos + ", " + sideNanos);
         }
 
         @Override

@@ -125,7 +125,8 @@ final class MachineDriver {
         if (host.epoch != epoch || host.tickAtNanos != simulation.nowNanos()) return;
         host.tickAtNanos = Long.MAX_VALUE;
         if (host.state != Host.State.RUNNING) return;
-        if (machineOf(host).nextDeadlineNanos() <= host.clock.localNanos(simulation.nowNanos())) deliver(host, TICK, null);
+        if (machineOf(host).nextDeadlineNanos() <= host.clock.localNanos(simulation.nowNanos()))
+            deliver(host, TICK, null);
         else scheduleTick(host);
     }
 

@@ -115,7 +115,9 @@ public final class Network {
 
     /** Samples whether a packet is lost on the link, at the sender or at the receiver. */
     boolean loses(Link link, Host from, Host to) {
-        return loses(link.loss(), from, to, 0) || loses(from.outboundLoss, from, to, 1) || loses(to.inboundLoss, from, to, 2);
+        return loses(link.loss(), from, to, 0)
+                || loses(from.outboundLoss, from, to, 1)
+                || loses(to.inboundLoss, from, to, 2);
     }
 
     private boolean loses(Loss loss, Host from, Host to, int stage) {

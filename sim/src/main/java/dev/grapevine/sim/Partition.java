@@ -61,7 +61,8 @@ public sealed interface Partition {
     record FlipFlop(Partition partition, long sinceNanos, long onNanos, long offNanos) implements Partition {
         public FlipFlop {
             if (onNanos <= 0 || offNanos <= 0)
-                throw new IllegalArgumentException("onNanos and offNanos must be positive: " + onNanos + ", " + offNanos);
+                throw new IllegalArgumentException(
+                        "onNanos and offNanos must be positive: " + onNanos + ", " + offNanos);
         }
 
         @Override
@@ -72,7 +73,8 @@ public sealed interface Partition {
 
     /** Splits the first {@code hosts} hosts into {@code parts} contiguous groups of nearly equal size. */
     static Groups split(int hosts, int parts) {
-        if (parts < 1 || parts > hosts) throw new IllegalArgumentException("parts must be in 1.." + hosts + ": " + parts);
+        if (parts < 1 || parts > hosts)
+            throw new IllegalArgumentException("parts must be in 1.." + hosts + ": " + parts);
         int[] groupOf = new int[hosts];
         for (int i = 0; i < hosts; i++) groupOf[i] = (int) ((long) i * parts / hosts);
         return new Groups(groupOf);

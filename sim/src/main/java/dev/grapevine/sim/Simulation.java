@@ -1,12 +1,12 @@
 package dev.grapevine.sim;
 
-import java.util.Arrays;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Input;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -151,7 +151,8 @@ public final class Simulation {
      * @throws IllegalArgumentException if that time is in the past
      */
     public void at(long atNanos, Runnable action) {
-        if (atNanos < nowNanos) throw new IllegalArgumentException("atNanos must not be before " + nowNanos + ": " + atNanos);
+        if (atNanos < nowNanos)
+            throw new IllegalArgumentException("atNanos must not be before " + nowNanos + ": " + atNanos);
         eventQueue.add(atNanos, EventQueue.ACTION, -1, 0, action);
     }
 
@@ -302,7 +303,8 @@ public final class Simulation {
 
     /** Limits a host's uplink, bytes per second with headers; {@code 0} for no limit. */
     public void bandwidth(Host host, long bytesPerSecond) {
-        if (bytesPerSecond < 0) throw new IllegalArgumentException("bytesPerSecond must not be negative: " + bytesPerSecond);
+        if (bytesPerSecond < 0)
+            throw new IllegalArgumentException("bytesPerSecond must not be negative: " + bytesPerSecond);
         host.bytesPerSecond = bytesPerSecond;
     }
 
@@ -386,7 +388,8 @@ public final class Simulation {
             case EventQueue.TICK -> driver.tick(hosts.get(index), epoch);
             case EventQueue.DATAGRAM -> arrive(hosts.get(index), (Packet) requirePayload(item));
             case EventQueue.STREAM, EventQueue.ACTION -> ((Runnable) requirePayload(item)).run();
-            case EventQueue.COMMAND -> driver.submit(hosts.get(index), epoch, (MachineDriver.QueuedCommand) requirePayload(item));
+            case EventQueue.COMMAND ->
+                driver.submit(hosts.get(index), epoch, (MachineDriver.QueuedCommand) requirePayload(item));
             case EventQueue.RESOLVED -> driver.resolved(hosts.get(index), epoch, (Input.Resolved) requirePayload(item));
             case EventQueue.BOOT -> driver.bootIfNew(hosts.get(index), epoch);
             case EventQueue.WORK -> driver.processBacklog(hosts.get(index), epoch);

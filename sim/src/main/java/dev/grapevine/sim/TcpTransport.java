@@ -36,7 +36,8 @@ final class TcpTransport {
 
     void open(Host host, Effect.OpenStream effect) {
         if (effect.stream() <= 0 || host.streams.containsKey(effect.stream()))
-            throw new IllegalStateException(host + " opened stream " + effect.stream() + ", whose ID is invalid or in use");
+            throw new IllegalStateException(
+                    host + " opened stream " + effect.stream() + ", whose ID is invalid or in use");
         TcpEndpoint end = new TcpEndpoint(host, host.epoch, effect.stream(), effect.to());
         host.streams.put(end.id, end);
         host.traffic.streamsOpened++;

@@ -93,7 +93,8 @@ final class UdpTransport {
             simulation.dropped(from, to, size, DropReason.LOSS);
         } else {
             deliverLater(link, from, receiver, to, bytes, departureNanos);
-            if (Rng.bernoulli(link.duplicate(), from.linkRandom)) deliverLater(link, from, receiver, to, bytes, departureNanos);
+            if (Rng.bernoulli(link.duplicate(), from.linkRandom))
+                deliverLater(link, from, receiver, to, bytes, departureNanos);
         }
     }
 

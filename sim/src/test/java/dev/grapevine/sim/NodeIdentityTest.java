@@ -172,7 +172,8 @@ class NodeIdentityTest {
     @ValueSource(ints = {1, 4})
     void nameConflictAcrossPartitionHasOneWinner(int peer) {
         cluster();
-        Partition partition = new Partition.Groups(peer == 1 ? new int[] {0, 0, 1, 1, 1, 0} : new int[] {0, 0, 1, 0, 1, 0});
+        Partition partition =
+                new Partition.Groups(peer == 1 ? new int[] {0, 0, 1, 1, 1, 0} : new int[] {0, 0, 1, 0, 1, 0});
         sim.network().partition(partition);
         sim.runFor(Duration.ofSeconds(60));
         Host replacement = add("n2");
@@ -238,6 +239,7 @@ class NodeIdentityTest {
                 assertThat(node(host).membership().member("n2").status()).isEqualTo(Status.FAILED);
         sim.runFor(hour.multipliedBy(26));
         for (Host host : sim.hosts())
-            if (host.machine() != null) assertThat(node(host).membership().member("n2")).isNull();
+            if (host.machine() != null)
+                assertThat(node(host).membership().member("n2")).isNull();
     }
 }

@@ -41,8 +41,10 @@ class SimulationTest {
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
     void theSameSeedIsTheSameRun(long seed) {
-        assertThat(runWithFaults(seed).traceHash()).isEqualTo(runWithFaults(seed).traceHash());
-        assertThat(runWithFaults(seed).traceHash()).isNotEqualTo(runWithFaults(seed + 1).traceHash());
+        assertThat(runWithFaults(seed).traceHash())
+                .isEqualTo(runWithFaults(seed).traceHash());
+        assertThat(runWithFaults(seed).traceHash())
+                .isNotEqualTo(runWithFaults(seed + 1).traceHash());
     }
 
     /** Runs a cluster under most kinds of fault. */
@@ -66,7 +68,9 @@ class SimulationTest {
         for (int i = 0; i < 10; i++) {
             int host = sim.random().nextInt(40);
             long rumor = i;
-            sim.after(Duration.ofMillis(100L * i), () -> sim.command(sim.hosts().get(host), new ToyMachine.Publish(rumor)));
+            sim.after(
+                    Duration.ofMillis(100L * i),
+                    () -> sim.command(sim.hosts().get(host), new ToyMachine.Publish(rumor)));
         }
         sim.runFor(Duration.ofSeconds(3));
         return sim;
@@ -128,8 +132,10 @@ class SimulationTest {
         sim.runFor(Duration.ofMillis(1));
         assertThat(log.lines.stream().filter(line -> line.startsWith("1 ")))
                 .anyMatch(line -> line.startsWith("1 Paused[nanos=19"));
-        int pauseIndex = log.lines.indexOf(
-                log.lines.stream().filter(line -> line.contains("Paused")).findFirst().orElseThrow());
+        int pauseIndex = log.lines.indexOf(log.lines.stream()
+                .filter(line -> line.contains("Paused"))
+                .findFirst()
+                .orElseThrow());
         int receiptIndex = log.lines.indexOf(log.lines.stream()
                 .filter(line -> line.startsWith("1 Received[id=1"))
                 .findFirst()

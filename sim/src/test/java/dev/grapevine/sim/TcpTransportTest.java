@@ -22,7 +22,8 @@ class TcpTransportTest {
         open(1_000_000, true);
         sim.runFor(Duration.ofSeconds(1));
         assertThat(log.lines)
-                .containsSubsequence("0 StreamEvent[description=connected]", "1 StreamEvent[description=ended after 1000000]")
+                .containsSubsequence(
+                        "0 StreamEvent[description=connected]", "1 StreamEvent[description=ended after 1000000]")
                 .contains(
                         "1 StreamEvent[description=accepted 10.0.0.1]",
                         "0 StreamEvent[description=closed REMOTE]",

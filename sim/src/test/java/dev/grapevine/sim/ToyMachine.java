@@ -115,7 +115,8 @@ final class ToyMachine implements Machine {
         if (packet.getInt() != checksum(kind, id)) return;
         if (kind == 1 && known.containsKey(id)) send(from, (byte) 2, id, effects);
         else if (kind == 1) learn(id, nowNanos, effects);
-        else if (kind == 2) redundantPushes.computeIfPresent(id, (key, count) -> count + 1 < INTEREST_LIMIT ? count + 1 : null);
+        else if (kind == 2)
+            redundantPushes.computeIfPresent(id, (key, count) -> count + 1 < INTEREST_LIMIT ? count + 1 : null);
     }
 
     private void learn(long id, long nowNanos, Effects effects) {
@@ -135,7 +136,11 @@ final class ToyMachine implements Machine {
     private static void send(Address to, byte kind, long id, Effects effects) {
         effects.add(new Effect.SendDatagram(
                 to,
-                effects.buffer(13).put(kind).putLong(id).putInt(checksum(kind, id)).flip()));
+                effects.buffer(13)
+                        .put(kind)
+                        .putLong(id)
+                        .putInt(checksum(kind, id))
+                        .flip()));
     }
 
     private static int checksum(byte kind, long id) {

@@ -143,7 +143,8 @@ final class BlockRounds {
     /** Splits the pushes across the blocks: multinomial, weighted by the number of uninformed nodes. */
     private void splitPushes(RandomStream totals, long arrived, long pending) {
         for (int b = 0; b < blocks; b++) {
-            long inBlock = uninformed[b] == pending ? arrived : totals.binomial(arrived, (double) uninformed[b] / pending);
+            long inBlock =
+                    uninformed[b] == pending ? arrived : totals.binomial(arrived, (double) uninformed[b] / pending);
             arrivals[b] = inBlock;
             arrived -= inBlock;
             pending -= uninformed[b];
@@ -208,7 +209,8 @@ final class BlockRounds {
             for (long pending = ~known[w] & liveMask(w); pending != 0; pending &= pending - 1) {
                 int bit = Long.numberOfTrailingZeros(pending);
                 int peer = random.peerOf((w << 6) + bit, nodes);
-                arrived |= (known[peer >>> 6] >>> peer & 1) << bit; // branch-free: a branch would be mispredicted half of the time
+                arrived |= (known[peer >>> 6] >>> peer & 1)
+                        << bit; // branch-free: a branch would be mispredicted half of the time
             }
             wanted += Long.bitCount(arrived & ~next[w]);
             next[w] |= arrived;

@@ -24,7 +24,8 @@ final class DirectRounds {
                 for (long word = state.known[w]; word != 0; word &= word - 1)
                     state.call((w << 6) + Long.numberOfTrailingZeros(word), true);
             // Uninformed nodes have nothing to push.
-            for (int node = 0; state.pulls && node < state.live; node++) if (!state.isInformed(node)) state.call(node, true);
+            for (int node = 0; state.pulls && node < state.live; node++)
+                if (!state.isInformed(node)) state.call(node, true);
             tally.add(state.informed);
         }
         return state.outcome(tally, tally.rounds());

@@ -91,7 +91,8 @@ final class EpidemicState {
                 inform(node, peer, answered & (lossy ? random.bernoulli(reply) : 1));
             }
         }
-        checkedPayloads += answers & ~wasInformed; // with digests, a node requests the payload from one peer that has it
+        checkedPayloads +=
+                answers & ~wasInformed; // with digests, a node requests the payload from one peer that has it
     }
 
     RunResult outcome(InformedCounts tally, double rounds) {

@@ -70,7 +70,8 @@ public final class Experiment {
                     + epidemic.exchange().label());
         if (dissemination instanceof Dissemination.Flooding(int degree)) {
             if (degree >= epidemic.nodes() || ((long) degree * epidemic.nodes() & 1) != 0)
-                throw new IllegalArgumentException("no regular graph has " + epidemic.nodes() + " nodes of degree " + degree);
+                throw new IllegalArgumentException(
+                        "no regular graph has " + epidemic.nodes() + " nodes of degree " + degree);
             if (degree > 3 * (epidemic.nodes() - 1) / 4)
                 throw new IllegalArgumentException(
                         "a degree of " + degree + " is too close to a full mesh of " + epidemic.nodes() + " nodes");

@@ -102,7 +102,9 @@ final class RumorRun {
     }
 
     private void countRedundant(int node) {
-        boolean stops = stopRule.counter() ? ++redundantContacts[node] >= stopRule.limit() : random.nextInt(stopRule.limit()) == 0;
+        boolean stops = stopRule.counter()
+                ? ++redundantContacts[node] >= stopRule.limit()
+                : random.nextInt(stopRule.limit()) == 0;
         if (stops) state[node] &= ~HOT;
     }
 
@@ -169,7 +171,8 @@ final class RumorRun {
     }
 
     private void meet(int node, int peer) {
-        boolean both = !stopRule.counter() || !stopRule.feedback() || redundantContacts[node] == redundantContacts[peer];
+        boolean both =
+                !stopRule.counter() || !stopRule.feedback() || redundantContacts[node] == redundantContacts[peer];
         int smaller = redundantContacts[node] - redundantContacts[peer];
         if (both || smaller < 0) countRedundant(node);
         if (both || smaller > 0) countRedundant(peer);

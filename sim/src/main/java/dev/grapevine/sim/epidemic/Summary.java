@@ -75,13 +75,13 @@ public record Summary(
         return new Summary(
                 results.size(),
                 statistic(results.stream().mapToDouble(RunResult::rounds).toArray()),
-                statistic(
-                        results.stream().mapToDouble(RunResult::meanReception).toArray()),
+                statistic(results.stream().mapToDouble(RunResult::meanReception).toArray()),
                 statistic(results.stream()
                         .mapToDouble(result -> result.payloads() / (double) live)
                         .toArray()),
                 statistic(results.stream()
-                        .mapToDouble(result -> result.checkedPayloads() / Math.max(1.0, (double) live - result.residue() - 1))
+                        .mapToDouble(result ->
+                                result.checkedPayloads() / Math.max(1.0, (double) live - result.residue() - 1))
                         .toArray()),
                 statistic(results.stream()
                         .mapToDouble(result -> result.residue() / (double) live)

@@ -138,7 +138,8 @@ public final class Theory {
         double push = epidemic.exchange().pushes() ? epidemic.link().push() : 0;
         double pull = epidemic.exchange().pulls() ? epidemic.link().pull() : 0;
         double calls = epidemic.fanout();
-        double liveFraction = (epidemic.live() - 1.0) / (epidemic.nodes() - 1.0); // probability that a contact reaches a live peer
+        double liveFraction =
+                (epidemic.live() - 1.0) / (epidemic.nodes() - 1.0); // probability that a contact reaches a live peer
         double[] curve = new double[points];
         double informed = 1.0 / epidemic.live();
         for (int i = 0; i < points; i++) {

@@ -1,9 +1,9 @@
 package dev.grapevine.sim.replay;
 
-import java.util.Arrays;
 import dev.grapevine.core.Address;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +61,8 @@ final class ClockAlignment {
                 if (from == null) continue;
                 Key key = new Key(from, to, datagram.hash());
                 ArrayDeque<NodeLog.Datagram> unmatched = sent.get(key);
-                NodeLog.Datagram original = unmatched == null ? null : unmatched.poll(); // identical datagrams are matched in order
+                NodeLog.Datagram original =
+                        unmatched == null ? null : unmatched.poll(); // identical datagrams are matched in order
                 if (original == null) continue;
                 matches.add(new Match(from, original.atNanos(), to, datagram.atNanos(), datagram.sizeBytes()));
                 // If one of several identical datagrams is lost, the next is mismatched, so only unique datagrams are

@@ -116,7 +116,8 @@ public final class ClusterReplay {
             if (!logs.isEmpty()
                     && !log.settings.cluster().equals(logs.getFirst().settings.cluster()))
                 throw new RecordingException(
-                        folder + " belongs to cluster " + log.settings.cluster() + ", " + logs.getFirst().folder + " to " + logs.getFirst().settings.cluster() + ": replay one at a time");
+                        folder + " belongs to cluster " + log.settings.cluster() + ", " + logs.getFirst().folder
+                                + " to " + logs.getFirst().settings.cluster() + ": replay one at a time");
             logs.add(log);
         }
         logs.sort(Comparator.comparing(NodeLog::name, ClusterReplay::compareNames)
@@ -181,7 +182,10 @@ public final class ClusterReplay {
     public long minLatencyNanos() {
         long min = Long.MAX_VALUE;
         for (ClockAlignment.Match match : alignment.matches)
-            min = Math.min(min, toClusterNanos(match.to(), match.receivedNanos()) - toClusterNanos(match.from(), match.sentNanos()));
+            min = Math.min(
+                    min,
+                    toClusterNanos(match.to(), match.receivedNanos())
+                            - toClusterNanos(match.from(), match.sentNanos()));
         return alignment.matches.isEmpty() ? 0 : min;
     }
 

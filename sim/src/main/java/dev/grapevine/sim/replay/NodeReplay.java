@@ -21,8 +21,7 @@ public final class NodeReplay {
      */
     public static NodeMachine machine(Entry.Header header, KeyFinder keys) {
         if (!header.machine().equals(NodeMachine.KIND))
-            throw new RecordingException(
-                    "unsupported machine type in recording: " + header.machine());
+            throw new RecordingException("unsupported machine type in recording: " + header.machine());
         NodeSettings settings = settings(header, keys);
         return new NodeMachine(settings, Rng.generator(header.seed()));
     }

@@ -38,7 +38,8 @@ public final class RecordedScenario {
         this.settings = settings;
         endNanos = replay.endNanos();
         for (int i = 0; i < replay.nodes().size(); i++)
-            runsByName.computeIfAbsent(replay.nodes().get(i).name(), absent -> new ArrayList<>())
+            runsByName
+                    .computeIfAbsent(replay.nodes().get(i).name(), absent -> new ArrayList<>())
                     .add(i);
     }
 
@@ -64,7 +65,8 @@ public final class RecordedScenario {
                 long restartNanos = i + 1 < starts.size()
                         ? replay.nodes().get(starts.get(i + 1)).startNanos()
                         : 0;
-                if (restartNanos > 0) faults.add(fault("crash", run.endNanos(), Math.max(1, restartNanos - run.endNanos()), scale));
+                if (restartNanos > 0)
+                    faults.add(fault("crash", run.endNanos(), Math.max(1, restartNanos - run.endNanos()), scale));
                 else if (stoppedEarly(run)) {
                     boolean left = replay.left(starts.get(i));
                     faults.add(fault(left ? "leave" : "crash", run.endNanos(), 0, scale));
@@ -75,8 +77,9 @@ public final class RecordedScenario {
         faults.addAll(pauses(scale));
         long[] latencies = replay.latenciesNanos();
         double median = latencies.length == 0 ? 0 : latencies[Quantile.index(latencies.length, 0.5)];
-        double high =
-                latencies.length == 0 ? 0 : latencies[Quantile.index(latencies.length, 0.84)]; // one sigma above the median
+        double high = latencies.length == 0
+                ? 0
+                : latencies[Quantile.index(latencies.length, 0.84)]; // one sigma above the median
         return String.format(
                 Locale.ROOT,
                 """
@@ -172,10 +175,12 @@ public final class RecordedScenario {
             if (wasRunning) falsePositives.add(change.member());
             Long crashed = crashes.get(starts.getLast());
             if (crashed == null || change.atNanos() < crashed) continue;
-            if (detectedBy.computeIfAbsent(change.member(), absent -> new HashSet<>()).add(change.observer()))
-                slowest = Math.max(slowest, (change.atNanos() - crashed) / 1e9);
+            if (detectedBy
+                    .computeIfAbsent(change.member(), absent -> new HashSet<>())
+                    .add(change.observer())) slowest = Math.max(slowest, (change.atNanos() - crashed) / 1e9);
         }
-        long survivors = replay.nodes().stream().filter(run -> !stoppedEarly(run)).count();
+        long survivors =
+                replay.nodes().stream().filter(run -> !stoppedEarly(run)).count();
         boolean allDetected = crashes.keySet().stream()
                 .map(i -> detectedBy.getOrDefault(replay.nodes().get(i).name(), Set.of()))
                 .allMatch(observers -> observers.size() >= survivors);

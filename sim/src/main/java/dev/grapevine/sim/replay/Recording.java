@@ -66,7 +66,8 @@ public final class Recording {
             throw new RecordingException(
                     recordings.isEmpty()
                             ? folder + " contains no recording (no file ends in " + SUFFIX + ")"
-                            : folder + " contains " + recordings.size() + " recordings: name one, such as " + recordings.getFirst());
+                            : folder + " contains " + recordings.size() + " recordings: name one, such as "
+                                    + recordings.getFirst());
         }
         Recording recording = new Recording(folder, segments, keys);
         if (recording.canBeReplayed()) return recording;
@@ -150,10 +151,12 @@ public final class Recording {
                 }
                 case Entry.End(long inputs) -> {
                     if (inputs != nextInputIndex)
-                        throw new RecordingException(segmentName + ": " + inputs + " inputs were recorded, but only " + nextInputIndex + " were read");
+                        throw new RecordingException(segmentName + ": " + inputs + " inputs were recorded, but only "
+                                + nextInputIndex + " were read");
                     closedCleanly = true;
                 }
-                case Entry.Header unexpected -> throw new RecordingException(segmentName + ": a header within a segment");
+                case Entry.Header unexpected ->
+                    throw new RecordingException(segmentName + ": a header within a segment");
             }
         }
     }
@@ -207,7 +210,8 @@ public final class Recording {
             if (next.recording() != header.recording())
                 throw new RecordingException(segmentName + " belongs to another recording");
             if (next.firstInput() != nextInputIndex)
-                throw new RecordingException(segmentName + " begins with input " + next.firstInput() + ", expected " + nextInputIndex + ": a segment is missing");
+                throw new RecordingException(segmentName + " begins with input " + next.firstInput() + ", expected "
+                        + nextInputIndex + ": a segment is missing");
         }
         return null;
     }

@@ -162,7 +162,8 @@ public final class Replay {
                     + seconds(recorded.nextDeadlineNanos());
         if (detail == null) return;
         state = State.DIFFERENT;
-        divergence = new Divergence(inputs, current.nowNanos(), recording.location(), describe(current.input()), detail);
+        divergence =
+                new Divergence(inputs, current.nowNanos(), recording.location(), describe(current.input()), detail);
     }
 
     private @Nullable String findMismatch(InputResult recorded, @Nullable RuntimeException thrown) {
@@ -177,9 +178,9 @@ public final class Replay {
         for (int i = 0; i < common; i++)
             if (hash.of(list.get(i)) != recorded.effects()[i])
                 return "effect " + (i + 1) + " of " + list.size() + " differs: " + describe(list.get(i));
-        if (list.size() != common)
-            return "unexpected effect " + (common + 1) + ": " + describe(list.get(common));
-        if (recorded.effects().length != common) return "only " + common + " effects, recorded: " + recorded.effects().length;
+        if (list.size() != common) return "unexpected effect " + (common + 1) + ": " + describe(list.get(common));
+        if (recorded.effects().length != common)
+            return "only " + common + " effects, recorded: " + recorded.effects().length;
         return null;
     }
 

@@ -46,7 +46,9 @@ final class ConfigSection {
     String choice(String key, List<String> choices, String defaultValue) {
         String text = text(key, defaultValue);
         if (!choices.contains(text))
-            throw errorAt(object.get(key), name(key) + " must be one of " + String.join(", ", choices) + ": \"" + text + "\"");
+            throw errorAt(
+                    object.get(key),
+                    name(key) + " must be one of " + String.join(", ", choices) + ": \"" + text + "\"");
         return text;
     }
 
@@ -71,15 +73,23 @@ final class ConfigSection {
         ConfigValue value = value(key);
         return value == null
                 ? defaultValue
-                : (long) sample(key, value, 0, 1e18, ConfigSection::nanos, ", expected a duration such as 250ms or 10s");
+                : (long)
+                        sample(key, value, 0, 1e18, ConfigSection::nanos, ", expected a duration such as 250ms or 10s");
     }
 
     /** Returns a host count, given as a number or as a percentage such as {@code "1%"} (at least one host). */
     int hosts(String key, int defaultValue, int nodes) {
         ConfigValue value = value(key);
         if (value == null) return defaultValue;
-        double count = sample(key, value, 0, Math.max(nodes, 100), text -> hosts(text, nodes), ", expected a count or a percentage such as 1%");
-        if (count > nodes) throw errorAt(value, name(key) + " must not exceed the " + nodes + " nodes: " + (long) count);
+        double count = sample(
+                key,
+                value,
+                0,
+                Math.max(nodes, 100),
+                text -> hosts(text, nodes),
+                ", expected a count or a percentage such as 1%");
+        if (count > nodes)
+            throw errorAt(value, name(key) + " must not exceed the " + nodes + " nodes: " + (long) count);
         return (int) Math.round(count);
     }
 
@@ -87,7 +97,8 @@ final class ConfigSection {
         ConfigValue value = value(key);
         List<Integer> integers = new ArrayList<>();
         if (value == null) return integers;
-        if (!(value.unwrapped() instanceof List<?> list)) throw errorAt(value, name(key) + " must be a list of numbers");
+        if (!(value.unwrapped() instanceof List<?> list))
+            throw errorAt(value, name(key) + " must be a list of numbers");
         for (Object entry : list) {
             double number = parseNumber(String.valueOf(entry));
             if (!(number >= 0)) throw errorAt(value, name(key) + " must be a list of numbers");
@@ -150,7 +161,8 @@ final class ConfigSection {
     void rejectUnknownKeys() {
         for (String key : new TreeSet<>(object.keySet()))
             if (!knownKeys.contains(key))
-                throw errorAt(object.get(key), "unknown key " + name(key) + "; known keys: " + String.join(", ", knownKeys));
+                throw errorAt(
+                        object.get(key), "unknown key " + name(key) + "; known keys: " + String.join(", ", knownKeys));
     }
 
     ScenarioException error(String message) {
@@ -163,7 +175,8 @@ final class ConfigSection {
         String file = origin.filename() != null
                 ? origin.filename()
                 : origin.description().replaceFirst(": \\d+$", "");
-        return new ScenarioException(file + (origin.lineNumber() > 0 ? ":" + origin.lineNumber() : "") + ": " + message);
+        return new ScenarioException(
+                file + (origin.lineNumber() > 0 ? ":" + origin.lineNumber() : "") + ": " + message);
     }
 
     private interface Parser {
@@ -179,7 +192,9 @@ final class ConfigSection {
             if (Double.isNaN(numbers[i]))
                 throw errorAt(value, name(key) + " has an invalid value: " + bounds.get(i) + hint);
             if (!(numbers[i] >= min && numbers[i] <= max))
-                throw errorAt(value, name(key) + " must be between " + text(min) + " and " + text(max) + ": " + bounds.get(i));
+                throw errorAt(
+                        value,
+                        name(key) + " must be between " + text(min) + " and " + text(max) + ": " + bounds.get(i));
         }
         if (numbers.length == 1) return numbers[0];
         if (numbers.length != 2 || numbers[0] > numbers[1])

@@ -1,9 +1,9 @@
 package dev.grapevine.sim.scenario;
 
-import java.util.Arrays;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Simulation;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
@@ -53,7 +53,8 @@ final class DailyUsage {
     /** Returns the rows of a table. */
     List<List<Object>> rows() {
         return days.stream()
-                .map(day -> List.<Object>of(day.number, day.starts, day.bytesPerSecond, day.meanMemoryBytes, day.maxMemoryBytes))
+                .map(day -> List.<Object>of(
+                        day.number, day.starts, day.bytesPerSecond, day.meanMemoryBytes, day.maxMemoryBytes))
                 .toList();
     }
 

@@ -21,7 +21,8 @@ import java.util.function.BiConsumer;
  * either receives it or is notified that it was lost.
  */
 final class DeliveryChecker implements Observer {
-    private static final int MAX_SEQUENCE = 1 << 20; // per publisher and run; only forged messages have higher sequence numbers
+    private static final int MAX_SEQUENCE =
+            1 << 20; // per publisher and run; only forged messages have higher sequence numbers
     /** Time allowed for a node to join, and for a member to receive a message or its loss notification. */
     private static final long GRACE_NANOS = 90_000_000_000L;
 
@@ -93,8 +94,9 @@ final class DeliveryChecker implements Observer {
             if (message.sequence() > MAX_SEQUENCE) return;
             PublisherId publisherId = message.publisher();
             if (message.hops() == 0) {
-                List<Long> times =
-                        published.computeIfAbsent(publisherId, absent -> new Published(process, new ArrayList<>())).atNanos;
+                List<Long> times = published.computeIfAbsent(
+                                publisherId, absent -> new Published(process, new ArrayList<>()))
+                        .atNanos;
                 while (times.size() < message.sequence()) times.add(atNanos);
             }
             BitSet received = process.received.computeIfAbsent(publisherId, absent -> new BitSet());
@@ -106,7 +108,9 @@ final class DeliveryChecker implements Observer {
             received.set((int) message.sequence());
         } else if (event instanceof TopicEvent.Lost(PublisherId publisherId, long first, long last)) {
             if (first > MAX_SEQUENCE) return;
-            process.lost.computeIfAbsent(publisherId, absent -> new BitSet()).set((int) first, (int) Math.min(last, MAX_SEQUENCE) + 1);
+            process.lost
+                    .computeIfAbsent(publisherId, absent -> new BitSet())
+                    .set((int) first, (int) Math.min(last, MAX_SEQUENCE) + 1);
         } else if (event instanceof TopicEvent.Missed) {
             process.missedNanos = atNanos;
         } else if (event instanceof MemberChanged change
@@ -123,7 +127,8 @@ final class DeliveryChecker implements Observer {
         for (ProcessRun process : running.values()) {
             if (!process.host.isRunning() || process.host.isImpaired()) continue;
             boolean continues = !process.connected.isEmpty() && process.connected.getLast().toNanos >= now - nanos;
-            process.connected.add(new ConnectedInterval(continues ? process.connected.removeLast().fromNanos : now, now));
+            process.connected.add(
+                    new ConnectedInterval(continues ? process.connected.removeLast().fromNanos : now, now));
         }
     }
 
@@ -132,7 +137,9 @@ final class DeliveryChecker implements Observer {
         published.forEach((publisherId, messages) -> {
             for (int i = 0; i < messages.atNanos.size(); i++) {
                 long publishedNanos = messages.atNanos.get(i);
-                for (ProcessRun process : processes) if (expects(process, messages.process, publishedNanos)) checkReceived(process, publisherId, i + 1, publishedNanos);
+                for (ProcessRun process : processes)
+                    if (expects(process, messages.process, publishedNanos))
+                        checkReceived(process, publisherId, i + 1, publishedNanos);
             }
         });
     }
@@ -140,7 +147,10 @@ final class DeliveryChecker implements Observer {
     /** Returns whether both processes ran long enough, and could reach each other, after the message was published. */
     private boolean expects(ProcessRun process, ProcessRun publisher, long publishedNanos) {
         return !nodes.isClone(process.host)
-                && process.connected.stream().anyMatch(receiverInterval -> publisher.connected.stream().anyMatch(publisherInterval -> receiverInterval.overlaps(publisherInterval, publishedNanos)))
+                && process.connected.stream()
+                        .anyMatch(receiverInterval -> publisher.connected.stream()
+                                .anyMatch(publisherInterval ->
+                                        receiverInterval.overlaps(publisherInterval, publishedNanos)))
                 && Math.max(process.beginNanos + GRACE_NANOS, process.joinedNanos) < publishedNanos
                 && publishedNanos + retentionNanos + GRACE_NANOS < Math.min(process.endNanos, sim.nowNanos());
     }

@@ -25,8 +25,10 @@ public final class EventText {
                 "receives message " + message.sequence() + " of "
                         + message.publisher().origin() + " on topic "
                         + message.publisher().topic() + " after " + message.hops() + " hops" + size(message.bytes());
-            case RequestReceived request -> "receives request " + request.handler() + " from " + request.sender() + size(request.payload());
-            case QueryReceived query -> "receives query " + query.name() + " from " + query.sender() + size(query.payload());
+            case RequestReceived request ->
+                "receives request " + request.handler() + " from " + request.sender() + size(request.payload());
+            case QueryReceived query ->
+                "receives query " + query.name() + " from " + query.sender() + size(query.payload());
             default -> event.toString();
         };
     }

@@ -65,7 +65,9 @@ record Fault(
         long at = section.nanos("at", 0);
         long duration = section.nanos("for", 0);
         int defaultHosts = kind.equals("partition") || kind.equals("ring") || kind.equals("block-udp") ? nodes : 1;
-        int hosts = kind.equals("join") ? section.integer("hosts", 1, 1, 100_000) : section.hosts("hosts", defaultHosts, nodes);
+        int hosts = kind.equals("join")
+                ? section.integer("hosts", 1, 1, 100_000)
+                : section.hosts("hosts", defaultHosts, nodes);
         if (hosts == 0) throw section.error("hosts must be positive");
         boolean flaps = section.has("on") || section.has("off");
         long on = section.nanos("on", 0);
@@ -89,7 +91,8 @@ record Fault(
         boolean flag = restarts && section.flag("without-disk") || kind.equals("partition") && section.flag("one-way");
         if ((kind.equals("churn") || kind.equals("publish") || kind.equals("starve")) && (duration == 0 || amount == 0))
             throw section.error(kind + " requires a positive 'for' and interval");
-        if (kind.equals("clone") && duration == 0) throw section.error("clone requires 'for', the lifetime of the clone");
+        if (kind.equals("clone") && duration == 0)
+            throw section.error("clone requires 'for', the lifetime of the clone");
         if (kind.equals("backup") && duration == 0)
             throw section.error("backup requires 'for', the time until it is restored");
         boolean included = section.sampleChance("chance");

@@ -30,7 +30,8 @@ final class FaultInjector {
     private final ScenarioRun run;
     private final Simulation sim;
     private final RunMetrics metrics;
-    private final Map<Integer, Long> clockOffsets = new HashMap<>(); // the intended wall-clock offset of each host, in milliseconds
+    private final Map<Integer, Long> clockOffsets =
+            new HashMap<>(); // the intended wall-clock offset of each host, in milliseconds
     private long published;
 
     FaultInjector(ScenarioRun run, Simulation sim, RunMetrics metrics) {
@@ -324,7 +325,8 @@ final class FaultInjector {
         Partition effective = fault.onNanos() > 0
                 ? new Partition.FlipFlop(partition, sim.nowNanos(), fault.onNanos(), fault.offNanos())
                 : partition;
-        sim.network().partition(effective, fault.kind().equals("block-udp") ? Partition.Scope.UDP : Partition.Scope.ALL);
+        sim.network()
+                .partition(effective, fault.kind().equals("block-udp") ? Partition.Scope.UDP : Partition.Scope.ALL);
         if (fault.forNanos() > 0) after(fault.forNanos(), () -> sim.network().heal(effective));
     }
 

@@ -38,11 +38,14 @@ final class ProtocolAdapter implements Machine {
     @Override
     public void handle(Input input, long nowNanos, Effects effects) {
         Input forwarded = input;
-        if (input instanceof Input.CommandReceived(long id, Command command) && command instanceof MemberCommand memberCommand) {
+        if (input instanceof Input.CommandReceived(long id, Command command)
+                && command instanceof MemberCommand memberCommand) {
             Command translated = protocol.command(memberCommand);
             if (translated == null) {
                 effects.add(new Effect.Reject(
-                        id, protocol.name() + " does not support " + command.getClass().getSimpleName()));
+                        id,
+                        protocol.name() + " does not support "
+                                + command.getClass().getSimpleName()));
                 return;
             }
             leaving |= memberCommand instanceof MemberCommand.Leave;

@@ -1,6 +1,5 @@
 package dev.grapevine.sim.scenario;
 
-import java.util.Arrays;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;
@@ -13,6 +12,7 @@ import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -114,7 +114,9 @@ final class RunMetrics implements Observer {
 
     /** Records a restart, after which the crash no longer needs to be detected. */
     void restarted(Host host) {
-        consideredFailed.subMap((long) host.index() << 32, (host.index() + 1L) << 32).clear();
+        consideredFailed
+                .subMap((long) host.index() << 32, (host.index() + 1L) << 32)
+                .clear();
         crashedAt.remove(host.index());
         detectedBy.remove(host.index());
         lastDetectionNanos.remove(host.index());
@@ -180,7 +182,8 @@ final class RunMetrics implements Observer {
     /** Records the time to full detection of each crash that all live members detected. */
     void finish() {
         lastDetectionNanos.forEach((host, atNanos) -> {
-            if (undetected(detectedBy.getOrDefault(host, new BitSet())) == 0) fullDetection.add(atNanos - crashedAt.getOrDefault(host, 0L));
+            if (undetected(detectedBy.getOrDefault(host, new BitSet())) == 0)
+                fullDetection.add(atNanos - crashedAt.getOrDefault(host, 0L));
         });
     }
 
@@ -211,8 +214,10 @@ final class RunMetrics implements Observer {
 
     /** Records a violation. */
     void violation(String invariant, String detail) {
-        if (violations.stream().filter(known -> known.invariant().equals(invariant)).count() < MAX_VIOLATIONS)
-            violations.add(new Violation(invariant, sim.nowNanos(), detail));
+        if (violations.stream()
+                        .filter(known -> known.invariant().equals(invariant))
+                        .count()
+                < MAX_VIOLATIONS) violations.add(new Violation(invariant, sim.nowNanos(), detail));
     }
 
     @Override
@@ -288,7 +293,8 @@ final class RunMetrics implements Observer {
             detectors.set(host.index());
             pairDetection.add(atNanos - crashed);
             lastDetectionNanos.put(index, atNanos);
-        } else if (sim.hosts().get(index).isUp() && isReachable(host, sim.hosts().get(index), atNanos)) {
+        } else if (sim.hosts().get(index).isUp()
+                && isReachable(host, sim.hosts().get(index), atNanos)) {
             liveFailed.set(index);
             if (faulty.get(index)) return;
             if (faulty.get(host.index())) falseByUnhealthy++;

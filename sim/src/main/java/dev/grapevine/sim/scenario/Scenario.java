@@ -140,8 +140,7 @@ public final class Scenario {
             if (workload.atNanos() >= durationNanos) throw section.error("'at' must be before the end of the run");
             writes.add(workload);
         }
-        if (clusters > 1 && !writes.isEmpty())
-            throw root.error("writes require clusters = 1, not " + clusters);
+        if (clusters > 1 && !writes.isEmpty()) throw root.error("writes require clusters = 1, not " + clusters);
         expect = Expectations.read(root.section("expect"));
         root.text("about", "");
         root.has("let"); // values that the rest of the file refers to, as ${let.name}

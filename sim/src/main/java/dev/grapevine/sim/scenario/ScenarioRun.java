@@ -224,7 +224,9 @@ public final class ScenarioRun {
         metrics.put("memberEvents", events);
         if (!scenario.writes.isEmpty()) {
             metrics.putAll(state.metrics());
-            metrics.put("stateConvergedSeconds", stateConvergedAtNanos < 0 ? null : sinceQuiet(stateConvergedAtNanos) / 1e9);
+            metrics.put(
+                    "stateConvergedSeconds",
+                    stateConvergedAtNanos < 0 ? null : sinceQuiet(stateConvergedAtNanos) / 1e9);
         }
         return new ScenarioResult(
                 scenario.name,
@@ -348,7 +350,8 @@ public final class ScenarioRun {
         if (!scenario.writes.isEmpty()) {
             // Forged packets may have written arbitrary state.
             if (!runMetrics.isForged())
-                expectWithin("state-converged-within", stateConvergedAtNanos < 0 ? -1 : sinceQuiet(stateConvergedAtNanos));
+                expectWithin(
+                        "state-converged-within", stateConvergedAtNanos < 0 ? -1 : sinceQuiet(stateConvergedAtNanos));
             expectWithin("state-stale-at-most", state.maxStalenessNanos());
         }
         deliveries.checkCompleteness();
@@ -389,7 +392,8 @@ public final class ScenarioRun {
                 .collect(Collectors.joining(", "));
         runMetrics.violation(
                 "memory-ratio",
-                largest + " uses " + largestBytes + " bytes, " + smallest + " " + Footprint.of(smallest.machine()) + ": " + breakdown);
+                largest + " uses " + largestBytes + " bytes, " + smallest + " " + Footprint.of(smallest.machine())
+                        + ": " + breakdown);
     }
 
     /** @param nanos the measured duration; -1 if the event did not occur */

@@ -66,21 +66,27 @@ public final class SeedSearch {
         List<Thread> threads = new ArrayList<>();
         List<RuntimeException> failures = java.util.Collections.synchronizedList(new ArrayList<>());
         for (int i = 0; i < jobs; i++)
-            threads.add(Thread.ofPlatform().name("seed-search-" + i).daemon(true).start(() -> {
-                for (long seed;
-                        (seed = next.getAndIncrement()) < first + count && seed < failingSeed.get() && !stop.get(); ) {
-                    try {
-                        if (firstViolation(seed, settings, stop) != null) failingSeed.accumulateAndGet(seed, Math::min);
-                    } catch (ScenarioException e) {
-                        failures.add(e);
-                        stop.set(true);
-                    } catch (RuntimeException e) {
-                        failures.add(new IllegalStateException("seed " + seed + " could not be checked", e));
-                        stop.set(true);
-                    }
-                    progress.accept(finished.incrementAndGet());
-                }
-            }));
+            threads.add(Thread.ofPlatform()
+                    .name("seed-search-" + i)
+                    .daemon(true)
+                    .start(() -> {
+                        for (long seed;
+                                (seed = next.getAndIncrement()) < first + count
+                                        && seed < failingSeed.get()
+                                        && !stop.get(); ) {
+                            try {
+                                if (firstViolation(seed, settings, stop) != null)
+                                    failingSeed.accumulateAndGet(seed, Math::min);
+                            } catch (ScenarioException e) {
+                                failures.add(e);
+                                stop.set(true);
+                            } catch (RuntimeException e) {
+                                failures.add(new IllegalStateException("seed " + seed + " could not be checked", e));
+                                stop.set(true);
+                            }
+                            progress.accept(finished.incrementAndGet());
+                        }
+                    }));
         Counterexample hanging = awaitOrDetectHang(threads);
         if (hanging != null) return hanging;
         if (!failures.isEmpty()) throw failures.getFirst();
@@ -99,8 +105,13 @@ public final class SeedSearch {
                 heartbeats.keySet().removeIf(ended -> !ended.isAlive());
                 for (Heartbeat heartbeat : heartbeats.values()) {
                     if (System.nanoTime() - heartbeat.atNanos < hangTimeoutMillis * 1_000_000) continue;
-                    Violation violation = new Violation("machine-hangs", heartbeat.virtualNanos, "for " + hangTimeoutMillis + " ms");
-                    return new Counterexample(heartbeat.seed, heartbeat.settings, failed(heartbeat.seed, heartbeat.settings, violation, 0), 0);
+                    Violation violation =
+                            new Violation("machine-hangs", heartbeat.virtualNanos, "for " + hangTimeoutMillis + " ms");
+                    return new Counterexample(
+                            heartbeat.seed,
+                            heartbeat.settings,
+                            failed(heartbeat.seed, heartbeat.settings, violation, 0),
+                            0);
                 }
             }
         }

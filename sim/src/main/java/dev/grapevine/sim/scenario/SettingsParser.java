@@ -58,7 +58,10 @@ final class SettingsParser {
         double bytes = section.number("bytes-per-second", defaults.stateBytesPerSecond(), 1024, 1e12);
         boolean persistent = section.flag("persistent");
         return new ProtocolSettings(
-                defaults.topicBufferBytes(), (long) bytes, section.nanos("history", defaults.historyNanos()), persistent);
+                defaults.topicBufferBytes(),
+                (long) bytes,
+                section.nanos("history", defaults.historyNanos()),
+                persistent);
     }
 
     private static Object value(ConfigSection section, String key, Object defaultValue) {

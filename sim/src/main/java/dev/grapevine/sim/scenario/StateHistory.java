@@ -84,7 +84,8 @@ final class StateHistory {
     String findResurrected(StateStore store, StateKey key, Entry entry) {
         for (Sibling value : entry.siblings())
             for (Dot replacement : replacedBy.getOrDefault(Dot.of(value), List.of()))
-                if (store.visibleVersion(replacement.origin) >= replacement.version && !isMisled(store, replacement.origin))
+                if (store.visibleVersion(replacement.origin) >= replacement.version
+                        && !isMisled(store, replacement.origin))
                     return key + " resurrected " + Dot.of(value) + ", which " + replacement + " replaced";
         return null;
     }

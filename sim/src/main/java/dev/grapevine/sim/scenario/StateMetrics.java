@@ -124,7 +124,8 @@ final class StateMetrics implements Observer {
             for (Sibling value : change.after().siblings())
                 if (value.origin().equals(replica.sharedOrigin())
                         || value.origin().equals(replica.nodeStateOrigin()))
-                    history.recordWrite(new LocalWrite(change.key(), value.origin(), value.version()), changes, atNanos);
+                    history.recordWrite(
+                            new LocalWrite(change.key(), value.origin(), value.version()), changes, atNanos);
     }
 
     private void onVisibleChanges(long atNanos, Host host) {
@@ -140,7 +141,8 @@ final class StateMetrics implements Observer {
                     if (writtenAt > 0) delays.add(atNanos - writtenAt);
                 }
             var current = replica.store().get(change.key());
-            String resurrected = current == null ? null : history.findResurrected(replica.store(), change.key(), current);
+            String resurrected =
+                    current == null ? null : history.findResurrected(replica.store(), change.key(), current);
             if (resurrected != null) onViolation.accept("no-resurrection", host + ": " + resurrected);
         }
     }
@@ -151,7 +153,8 @@ final class StateMetrics implements Observer {
         // Without encryption, an attacker can forge any member's acknowledgement of a pending wait.
         if (wait.sinceNanos <= forgedNanos.getAsLong()) return;
         Origin origin = wait.update.origin();
-        if (!origin.shared() && !origin.equals(writer.state().nodeStateOrigin())) return; // reissued under a new generation
+        if (!origin.shared() && !origin.equals(writer.state().nodeStateOrigin()))
+            return; // reissued under a new generation
         for (Member member : writer.membership().members()) {
             StateReplica replica = replica(sim.hosts().get(NodeFactory.host(member.name())));
             // Skip members that have restarted: the acknowledgement came from their previous generation.

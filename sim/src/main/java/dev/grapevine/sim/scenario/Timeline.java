@@ -1,6 +1,5 @@
 package dev.grapevine.sim.scenario;
 
-import java.util.Arrays;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.membership.Evidence;
@@ -12,6 +11,7 @@ import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.sim.epidemic.PropagationTree;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -46,7 +46,8 @@ public final class Transcript implements Observer {
                 line(atNanos, host, "stream " + stream + " closed: " + reason);
             case Input.CommandReceived(long id, var command) ->
                 line(atNanos, host, "command " + command.getClass().getSimpleName());
-            case Input.Paused(long pausedNanos) -> line(atNanos, host, "was paused for %.3f s".formatted(pausedNanos / 1e9));
+            case Input.Paused(long pausedNanos) ->
+                line(atNanos, host, "was paused for %.3f s".formatted(pausedNanos / 1e9));
             case Input.Resolved(String name, int port, var addresses) ->
                 line(atNanos, host, name + " resolved to " + addresses);
             case Input.Tick tick -> {}

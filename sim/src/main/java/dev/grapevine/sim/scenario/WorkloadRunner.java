@@ -50,9 +50,11 @@ final class WorkloadRunner {
     private void writeAllKeys(Workload workload, List<Host> hosts, int next, long startNanos, RandomGenerator random) {
         long total = workload.keys() * (workload.kind().equals("node-state") ? (long) hosts.size() : 1);
         long elapsed = sim.nowNanos() - startNanos;
-        long due = elapsed >= workload.overNanos() ? total : 1 + (long) ((double) total * elapsed / workload.overNanos());
+        long due =
+                elapsed >= workload.overNanos() ? total : 1 + (long) ((double) total * elapsed / workload.overNanos());
         int index = next;
-        for (; index < due; index++) write(workload, hosts.get(index % hosts.size()), index / (int) (total / workload.keys()), random);
+        for (; index < due; index++)
+            write(workload, hosts.get(index % hosts.size()), index / (int) (total / workload.keys()), random);
         int reached = index;
         if (reached < total)
             after(

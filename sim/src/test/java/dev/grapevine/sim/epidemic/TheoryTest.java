@@ -12,7 +12,8 @@ class TheoryTest {
                 .filter(Theory.Reference::isAdjusted)
                 .toList();
         assertThat(adjusted).isNotEmpty().allMatch(reference -> reference.expected() != reference.value());
-        assertThat(Theory.references().stream().filter(reference -> !reference.isAdjusted())).allMatch(reference -> reference.expected() == reference.value());
+        assertThat(Theory.references().stream().filter(reference -> !reference.isAdjusted()))
+                .allMatch(reference -> reference.expected() == reference.value());
     }
 
     @Test

@@ -1,7 +1,5 @@
 package dev.grapevine.sim.scenario;
 
-import java.util.stream.LongStream;
-import dev.grapevine.sim.TestRuns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +7,7 @@ import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Rng;
+import dev.grapevine.sim.TestRuns;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -213,9 +213,7 @@ class ScenarioTest {
         List<String> lines = transcript(source);
         long crashes = lines.stream().filter(line -> line.endsWith("! crashes")).count();
         assertThat(crashes).isBetween(3L, 25L);
-        assertThat(lines.stream()
-                        .filter(line -> line.endsWith("! restarts"))
-                        .count())
+        assertThat(lines.stream().filter(line -> line.endsWith("! restarts")).count())
                 .isEqualTo(crashes);
     }
 
@@ -226,8 +224,9 @@ class ScenarioTest {
                 duration = 12s
                 faults = [{ kind = partition, at = 5s, for = 6s, one-way = true }]
                 """);
-        List<String> lost =
-                transcript(source).stream().filter(line -> line.endsWith("PARTITION")).toList();
+        List<String> lost = transcript(source).stream()
+                .filter(line -> line.endsWith("PARTITION"))
+                .toList();
         assertThat(lost).isNotEmpty().allMatch(line -> line.contains(" n0 ") || line.contains(" n1 "));
     }
 
@@ -353,7 +352,8 @@ class ScenarioTest {
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("searchSeeds")
     void invariantsHoldUnderRandomFaults(long seed) {
-        assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations()).isEmpty();
+        assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations())
+                .isEmpty();
     }
 
     @Test

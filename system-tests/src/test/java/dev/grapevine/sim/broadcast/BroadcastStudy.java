@@ -1,9 +1,9 @@
 package dev.grapevine.sim.broadcast;
 
-import java.util.Arrays;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.topic.PublisherId;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -129,21 +129,29 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
         int logFanout = (int) Math.ceil(Math.log(nodes)) + 5; // reaches all with a chance of 0.993
         for (int fanout : new int[] {4, logFanout}) {
             List<BroadcastResult> results = new ArrayList<>();
-            for (int i = 0; i < messages; i++) results.add(BroadcastResult.push(views, random.nextInt(nodes), fanout, random));
+            for (int i = 0; i < messages; i++)
+                results.add(BroadcastResult.push(views, random.nextInt(nodes), fanout, random));
             add(
                     costs,
-                    ProtocolCost.stream("push to " + fanout + " random members", results, fanout == 4 ? "coverage .980" : ""),
+                    ProtocolCost.stream(
+                            "push to " + fanout + " random members", results, fanout == 4 ? "coverage .980" : ""),
                     listener);
         }
         List<BroadcastResult> floods = new ArrayList<>();
         for (int i = 0; i < messages; i++) floods.add(BroadcastResult.flood(views, random.nextInt(nodes)));
         add(costs, ProtocolCost.stream("flood over HyParView", floods, "redundancy 3, last hop 9.0"), listener);
         Plumtree single = new Plumtree(views, seed);
-        add(costs, ProtocolCost.stream("Plumtree, one sender", tree(single, random, 1), "redundancy 0, control 3.0"), listener);
+        add(
+                costs,
+                ProtocolCost.stream("Plumtree, one sender", tree(single, random, 1), "redundancy 0, control 3.0"),
+                listener);
         Plumtree shared = new Plumtree(views, seed);
         add(
                 costs,
-                ProtocolCost.stream("Plumtree, " + SENDERS + " senders", tree(shared, random, SENDERS), "redundancy 0, control 3.9"),
+                ProtocolCost.stream(
+                        "Plumtree, " + SENDERS + " senders",
+                        tree(shared, random, SENDERS),
+                        "redundancy 0, control 3.9"),
                 listener);
         add(costs, topics("topics, one publisher", 1), listener);
         add(costs, topics("topics, " + SENDERS + " publishers", SENDERS), listener);
@@ -221,7 +229,14 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
         double beforeDetection = received(cluster, 6);
         cluster.run(10 * SECOND);
         return new Crash(
-                percent, before, expected(percent / 100.0), reacted, cycles, first, beforeDetection, received(cluster, 6));
+                percent,
+                before,
+                expected(percent / 100.0),
+                reacted,
+                cycles,
+                first,
+                beforeDetection,
+                received(cluster, 6));
     }
 
     /**

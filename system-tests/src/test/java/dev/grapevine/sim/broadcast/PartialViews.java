@@ -29,7 +29,8 @@ public final class PartialViews {
         HyParView.Settings settings = HyParView.Settings.of(CYCLE, 10 * CYCLE);
         down = new boolean[size];
         for (int i = 0; i < size; i++) {
-            RandomGenerator nodeRandom = RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
+            RandomGenerator nodeRandom =
+                    RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
             nodes.add(new HyParView(address(i), settings, nodeRandom));
         }
         for (int i = 1; i < size; i++) {

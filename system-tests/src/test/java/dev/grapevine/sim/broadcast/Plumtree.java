@@ -19,7 +19,8 @@ public final class Plumtree {
     private static final long HOP = 1_000;
     private static final long GRAFT_TIMEOUT = 20 * HOP; // for an announced payload
     private static final long GRAFT_RETRY_TIMEOUT = 4 * HOP;
-    private static final int OPTIMIZATION_THRESHOLD = 7; // minimum saving for which a link replaces another: the paper's threshold for multiple senders
+    private static final int OPTIMIZATION_THRESHOLD =
+            7; // minimum saving for which a link replaces another: the paper's threshold for multiple senders
 
     private enum Kind {
         PAYLOAD,

@@ -142,8 +142,8 @@ public final class TopicCluster {
             this.index = index;
             Address address = Address.ipv4(FIRST_ADDRESS + index, 7946);
             self = new Member("node-" + index, 1, 0, Status.ALIVE, address, Tags.NONE, 1, 1);
-            topics =
-                    new TopicProtocol(self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, BUFFER_BYTES, DAY_NANOS, true));
+            topics = new TopicProtocol(
+                    self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, BUFFER_BYTES, DAY_NANOS, true));
         }
 
         @Override
@@ -371,7 +371,8 @@ public final class TopicCluster {
             if (node.down || random.nextBoolean()) continue;
             for (Address peer : node.samplePeers(1))
                 if (node.topics.digest(nowNanos)
-                        != nodes.get(index(peer)).topics.digest(nowNanos)) handle(node, new Input.DigestMismatch<>(peer));
+                        != nodes.get(index(peer)).topics.digest(nowNanos))
+                    handle(node, new Input.DigestMismatch<>(peer));
         }
     }
 
@@ -433,7 +434,8 @@ public final class TopicCluster {
                     case TopicEvent.Missed missed -> {}
                 }
             }
-            case Effect.Broadcast<TopicMessage> unexpected -> throw new IllegalStateException("topics have their own trees");
+            case Effect.Broadcast<TopicMessage> unexpected ->
+                throw new IllegalStateException("topics have their own trees");
             case Effect.NewGeneration<TopicMessage> unexpected ->
                 throw new IllegalStateException("topics need no new generation");
             case Effect.Complete<TopicMessage> complete -> accepted++;
@@ -491,8 +493,8 @@ public final class TopicCluster {
             if (publisher.guarantee() == Guarantee.FIFO)
                 for (int j = 1; j < deliveries.size(); j++)
                     if (deliveries.get(j) <= deliveries.get(j - 1))
-                        violations.add(
-                                node.self.name() + " received " + deliveries.get(j) + " after " + deliveries.get(j - 1));
+                        violations.add(node.self.name() + " received " + deliveries.get(j) + " after "
+                                + deliveries.get(j - 1));
             if (node.down || publisher.guarantee() == Guarantee.BEST_EFFORT) continue;
             int missing = 0;
             for (int j = 0; j < times.size(); j++)

@@ -102,7 +102,8 @@ class TopicClusterTest {
         cluster.run(4 * SECOND);
         int late = cluster.join();
         cluster.run(5 * SECOND);
-        assertThat(cluster.deliveries(late, cluster.publishers().iterator().next())).containsExactly(2L);
+        assertThat(cluster.deliveries(late, cluster.publishers().iterator().next()))
+                .containsExactly(2L);
     }
 
     @Test

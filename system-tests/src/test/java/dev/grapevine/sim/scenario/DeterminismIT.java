@@ -20,7 +20,8 @@ class DeterminismIT {
     }
 
     private static String traceHash() {
-        return Long.toHexString(new ScenarioRun(Scenario.read("swarm", 9, Map.of())).run().hash());
+        return Long.toHexString(
+                new ScenarioRun(Scenario.read("swarm", 9, Map.of())).run().hash());
     }
 
     @Test
@@ -28,7 +29,8 @@ class DeterminismIT {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
         // The test JVM runs C1 with the serial collector.
-        Process child = new ProcessBuilder(java, "-XX:TieredStopAtLevel=4", "-XX:+UseParallelGC", "-cp", classPath, Child.class.getName())
+        Process child = new ProcessBuilder(
+                        java, "-XX:TieredStopAtLevel=4", "-XX:+UseParallelGC", "-cp", classPath, Child.class.getName())
                 .redirectErrorStream(true)
                 .start();
         String output;

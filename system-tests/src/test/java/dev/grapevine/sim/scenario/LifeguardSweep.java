@@ -1,19 +1,13 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.sim.epidemic.Verification;
-import java.util.stream.IntStream;
 import dev.grapevine.sim.Rng;
-import dev.grapevine.sim.epidemic.WorkerPool;
+import dev.grapevine.sim.epidemic.Verification;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.function.BooleanSupplier;
-import java.util.function.IntConsumer;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.IntStream;
 
 /**
  * Lifeguard's interval experiment (Dadgar, Phillips and Currey 2017, §V). For two minutes, C of 128 members alternate
@@ -30,7 +24,6 @@ public final class LifeguardSweep {
 
     /** The paper repeats each combination ten times. */
     private static final double PUBLISHED_RUNS = CELLS * 10.0;
-
 
     /** The settings of the members. */
     public enum Variant {

@@ -9,7 +9,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests the harness of {@link FailureDetectionIT} without running the sweep. */
 class LifeguardSweepTest {
     @ParameterizedTest(name = "{1} false positives per run in {0} runs: {2}")
-    @CsvSource({"12, 0, true", "12, 0.08, true", "12, 0.2, false", "12, 2000, false", "4320, 0.0058, true", "4320, 0.02, false"})
+    @CsvSource({
+        "12, 0, true",
+        "12, 0.08, true",
+        "12, 0.2, false",
+        "12, 2000, false",
+        "4320, 0.0058, true",
+        "4320, 0.02, false"
+    })
     void onlyLifeguardsFalsePositiveRatePasses(int runs, double byHealthy, boolean passes) {
         var row = new LifeguardSweep.Row("Grapevine", runs, byHealthy, byHealthy, 2, 3, 4, 100);
         assertThat(LifeguardSweep.matchesLifeguard(row)).isEqualTo(passes);
@@ -18,6 +25,7 @@ class LifeguardSweepTest {
     @ParameterizedTest
     @EnumSource
     void variantIsAValidScenario(LifeguardSweep.Variant variant) {
-        assertThat(LifeguardSweep.scenario(variant, LifeguardSweep.CELLS - 1, 1).faults).hasSize(1);
+        assertThat(LifeguardSweep.scenario(variant, LifeguardSweep.CELLS - 1, 1).faults)
+                .hasSize(1);
     }
 }

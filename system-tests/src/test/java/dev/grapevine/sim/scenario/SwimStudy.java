@@ -10,7 +10,6 @@ import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -65,14 +64,14 @@ public final class SwimStudy {
         double[] load = new double[runs];
         double late = 0;
         int done = 0;
-        for (; done < runs ; done++) {
+        for (; done < runs; done++) {
             Trial trial = new Trial(nodes, seed * 1_000_003 + done);
             periods[done] = trial.periods();
             within[done] = periods[done] <= 1 ? 1 : 0;
             load[done] = trial.datagrams;
             late += unprobed(trial.phases);
         }
-        
+
         int others = nodes - 1;
         double missed = Math.pow(1 - 1.0 / others, others);
         late /= done;
@@ -134,8 +133,9 @@ public final class SwimStudy {
             sim.runFor(Duration.ofSeconds(WARMUP_SECONDS));
             long before = sent();
             sim.runFor(Duration.ofSeconds(MEASURED_SECONDS));
-            datagrams =
-                    (sent() - before) / (double) sim.hosts().size() / (MEASURED_SECONDS * SECOND / (double) periodNanos);
+            datagrams = (sent() - before)
+                    / (double) sim.hosts().size()
+                    / (MEASURED_SECONDS * SECOND / (double) periodNanos);
             sim.runFor(Duration.ofNanos(random.nextLong(periodNanos)));
             Host host = sim.hosts().get(random.nextInt(sim.hosts().size()));
             victim = host.address();

@@ -20,5 +20,4 @@ class SwimStudyTest {
         SwimStudy.Comparison comparison = new SwimStudy.Comparison("periods", 10, 2, 2, 0, 1.48, 0.8, 200);
         assertThat(comparison.deviation()).isGreaterThan(4);
     }
-
 }
