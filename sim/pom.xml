@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0-SNAPSHOT</version></parent>
   <artifactId>grapevine-sim</artifactId>
   <name>Grapevine simulator</name>
-  <description>Virtual network, faults, invariants and the array engine.</description>
+  <description>Virtual network, faults, invariants and the epidemic engine.</description>
   <properties><test.tier>4</test.tier></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>

@@ -10,10 +10,12 @@ import java.util.Map;
  */
 final class SeedSalts {
     private static final Map<String, String> FORMER_NAMES = Map.ofEntries(
-            entry("ramp-up", "start-over"),
+            entry("ramp-up", "ramp-up"),
             entry("join-by-name", "named"),
             entry("encrypted", "sealed"),
             entry("history", "day"),
+            entry("probe-interval", "probe"),
+            entry("reap-failed-after", "forget-failed"),
             entry("interval", "period"),
             entry("min", "least"),
             entry("max", "most"),
@@ -23,8 +25,8 @@ final class SeedSalts {
             entry("drop-inbound", "deaf"),
             entry("drop-outbound", "mute"),
             entry("publish", "talk"),
-            entry("wrong-seed", "mix-up"),
-            entry("block-udp", "no-datagrams"),
+            entry("wrong-seed", "wrong-seed"),
+            entry("block-udp", "block-udp"),
             entry("extreme-values", "extremes"));
 
     private SeedSalts() {}
