@@ -27,9 +27,9 @@ class IdleBudgetTest {
             assertThat(node.membership().liveMembers()).isEqualTo(size);
         bytes = 0;
         net.run(100 * NodeNet.SECOND);
-        double perNodeAndSecond = bytes / 100.0 / size;
+        double perNodePerSecond = bytes / 100.0 / size;
         // 3 to 4 B/s of it are coordinates, sent once a minute. Sequences below 128 take a byte less, and a node's
         // phase may add one probe within the hundred seconds.
-        assertThat(perNodeAndSecond).isBetween(maxBytesPerSecond - 3.0, maxBytesPerSecond * 1.01);
+        assertThat(perNodePerSecond).isBetween(maxBytesPerSecond - 3.0, maxBytesPerSecond * 1.01);
     }
 }

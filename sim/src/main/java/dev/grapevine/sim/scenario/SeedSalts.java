@@ -10,7 +10,7 @@ import java.util.Map;
  */
 final class SeedSalts {
     private static final Map<String, String> FORMER_NAMES = Map.ofEntries(
-            entry("ramp-up", "ramp-up"),
+            entry("ramp-up", "start-over"),
             entry("join-by-name", "named"),
             entry("encrypted", "sealed"),
             entry("history", "day"),
@@ -25,8 +25,8 @@ final class SeedSalts {
             entry("drop-inbound", "deaf"),
             entry("drop-outbound", "mute"),
             entry("publish", "talk"),
-            entry("wrong-seed", "wrong-seed"),
-            entry("block-udp", "block-udp"),
+            entry("wrong-seed", "mix-up"),
+            entry("block-udp", "no-datagrams"),
             entry("extreme-values", "extremes"));
 
     private SeedSalts() {}
