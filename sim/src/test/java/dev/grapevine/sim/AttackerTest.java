@@ -36,11 +36,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests against an attacker who has no key but can capture and inject packets on the cluster's network. */
 class AttackerTest {
-    private static final int NODES = 6;
     private static final Address VICTIM = Address.ipv4(0x0B00_0001, 53);
 
     private final Simulation sim = Simulation.of(11);
     private final List<Event> events = new ArrayList<>();
+    private int nodes = 6;
     private long bytesToVictim;
 
     private static byte[] key(int fill) {
@@ -54,7 +54,7 @@ class AttackerTest {
     }
 
     private void cluster(@Nullable KeyRing keys) {
-        for (int i = 0; i < NODES; i++) sim.add(node(keys));
+        for (int i = 0; i < nodes; i++) sim.add(node(keys));
         for (Host host : sim.hosts()) join(host);
         sim.observe(new Observer() {
             @Override
@@ -66,7 +66,7 @@ class AttackerTest {
             }
         });
         sim.runFor(Duration.ofSeconds(10));
-        assertThat(liveMembers()).hasSize(NODES).containsOnly(NODES);
+        assertThat(liveMembers()).hasSize(nodes).containsOnly(nodes);
         events.clear();
     }
 
@@ -99,7 +99,7 @@ class AttackerTest {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
         cluster(KeyRing.of(key(1)));
         generateTraffic();
-        assertThat(events).hasSizeGreaterThanOrEqualTo(4 * NODES - 1); // a rumor, a message, a query, a leave
+        assertThat(events).hasSizeGreaterThanOrEqualTo(4 * nodes - 1); // a rumor, a message, a query, a leave
         Host restarted = sim.hosts().get(4);
         for (Duration delay : List.of(Duration.ofSeconds(1), Duration.ofMinutes(2), Duration.ofHours(1))) {
             sim.runFor(delay);
@@ -111,7 +111,7 @@ class AttackerTest {
                 sim.runFor(Duration.ofSeconds(5));
             }
             assertThat(events).as("%s later", delay).isEmpty();
-            assertThat(liveMembers().subList(0, NODES - 1)).containsOnly(NODES - 1);
+            assertThat(liveMembers().subList(0, nodes - 1)).containsOnly(nodes - 1);
             // A restart loses the replay window, but old packets must still be rejected.
             sim.crash(restarted);
             sim.restart(restarted);
@@ -123,6 +123,7 @@ class AttackerTest {
     /** The replay window cannot catch these packets: the receiver has seen neither them nor any later one. */
     @Test
     void packetsDelayedByHoursAreRejected() {
+        nodes = TestRuns.size(3, 6);
         cluster(KeyRing.of(key(1)));
         Host sender = sim.hosts().get(2);
         PacketCapture capture = PacketCapture.on(sim, 1_000_000);
@@ -139,6 +140,7 @@ class AttackerTest {
 
     @Test
     void memberRejoinsAfterHoursOfIsolation() {
+        nodes = TestRuns.size(3, 6);
         cluster(KeyRing.of(key(1)));
         Host isolated = sim.hosts().get(2);
         sim.setOutboundLoss(isolated, new Loss.Independent(1));
@@ -147,7 +149,7 @@ class AttackerTest {
         sim.setOutboundLoss(isolated, Loss.NONE);
         sim.setInboundLoss(isolated, Loss.NONE);
         sim.runFor(Duration.ofMinutes(2));
-        assertThat(liveMembers()).containsOnly(NODES);
+        assertThat(liveMembers()).containsOnly(nodes);
     }
 
     /** Replays the bytes of a captured TCP connection on a new one. */
@@ -183,10 +185,10 @@ class AttackerTest {
         sim.command(sim.hosts().get(1), new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[9_000]));
         sim.command(sim.hosts().get(2), new PublishRumor(new byte[9_000]));
         sim.runFor(Duration.ofMinutes(5));
-        assertThat(events).hasSize(2 * NODES);
+        assertThat(events).hasSize(2 * nodes);
         events.clear();
         Map<String, ByteArrayOutputStream> recorded = new LinkedHashMap<>(written);
-        assertThat(recorded).hasSizeGreaterThanOrEqualTo(NODES - 1);
+        assertThat(recorded).hasSizeGreaterThanOrEqualTo(nodes - 1);
         recorded.forEach((stream, bytes) -> {
             Address to = Objects.requireNonNull(streams.get(stream));
             sim.command(sim.add(start -> new ConnectionReplayer(to, bytes.toByteArray())), new MemberCommand.Leave());
@@ -240,16 +242,17 @@ class AttackerTest {
                     host,
                     new MemberCommand.Join(List.of(sim.hosts().get(2).address().toString())));
             sim.runFor(Duration.ofSeconds(20));
-            assertThat(liveMembers()).containsOnly(NODES);
+            assertThat(liveMembers()).containsOnly(nodes);
         }
         events.clear();
         sim.command(sim.hosts().get(3), new PublishRumor(new byte[5_000]));
         sim.runFor(Duration.ofSeconds(10));
-        assertThat(events).filteredOn(Rumor.class::isInstance).hasSize(NODES);
+        assertThat(events).filteredOn(Rumor.class::isInstance).hasSize(nodes);
     }
 
     @Test
     void evictingSenderStateLosesNoMembers() {
+        nodes = TestRuns.size(3, 6);
         cluster(KeyRing.of(key(1)));
         PacketCapture capture = PacketCapture.on(sim, 1_000);
         sim.command(sim.hosts().get(1), new PublishRumor(new byte[50]));
@@ -259,7 +262,7 @@ class AttackerTest {
             sim.runFor(Duration.ofMillis(1_500));
             if (i == 10) events.clear();
         }
-        assertThat(liveMembers()).containsOnly(NODES);
+        assertThat(liveMembers()).containsOnly(nodes);
         capture.replayAll(null, null);
         sim.runFor(Duration.ofSeconds(20));
         assertThat(events).isEmpty();

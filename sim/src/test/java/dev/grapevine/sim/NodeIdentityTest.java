@@ -237,7 +237,7 @@ class NodeIdentityTest {
         for (Host host : sim.hosts())
             if (host.machine() != null)
                 assertThat(node(host).membership().member("n2").status()).isEqualTo(Status.FAILED);
-        sim.runFor(hour.multipliedBy(26));
+        sim.runFor(hour.multipliedBy(24).plusHours(2)); // the tombstone timeout is not compressed
         for (Host host : sim.hosts())
             if (host.machine() != null)
                 assertThat(node(host).membership().member("n2")).isNull();

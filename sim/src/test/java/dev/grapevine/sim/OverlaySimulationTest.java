@@ -119,7 +119,7 @@ class OverlaySimulationTest {
         start(30);
         sim.runFor(Duration.ofSeconds(60));
         double smallClusterBytes = idleBytes();
-        for (int i = 0; i < 470; i++) join();
+        for (int i = 0; i < TestRuns.size(170, 470); i++) join();
         sim.runFor(Duration.ofSeconds(60));
         assertThat(idleBytes()).isLessThan(1.2 * smallClusterBytes);
         for (Host host : sim.hosts()) {

@@ -69,7 +69,7 @@ class PropagationTest {
     }
 
     @Test
-    void reachesEveryNodeOnceAndATopicIsFasterAndCheaper() {
+    void blockAndTransactionReachEveryNodeOnce() {
         SplittableRandom graph = new SplittableRandom(1);
         for (int i = 0; i < NODES; i++) {
             int self = i;
