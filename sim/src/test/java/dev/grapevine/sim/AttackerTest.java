@@ -1,7 +1,5 @@
 package dev.grapevine.sim;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -9,8 +7,8 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
-import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
@@ -19,7 +17,7 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.topic.TopicCommand;
-import dev.grapevine.wire.KeyRing;
+import dev.grapevine.wire.KeySet;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -33,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests against an attacker who has no key but can capture and inject packets on the cluster's network. */
 class AttackerTest {
@@ -44,16 +43,16 @@ class AttackerTest {
     private long bytesToVictim;
 
     private static byte[] key(int fill) {
-        byte[] key = new byte[KeyRing.KEY_BYTES];
+        byte[] key = new byte[KeySet.KEY_BYTES];
         key[0] = (byte) fill;
         return key;
     }
 
-    private static MachineFactory node(@Nullable KeyRing keys) {
+    private static MachineFactory node(@Nullable KeySet keys) {
         return start -> TestNodes.node(start, MembershipSettings.of(Profile.LAN), keys);
     }
 
-    private void cluster(@Nullable KeyRing keys) {
+    private void cluster(@Nullable KeySet keys) {
         for (int i = 0; i < nodes; i++) sim.add(node(keys));
         for (Host host : sim.hosts()) join(host);
         sim.observe(new Observer() {
@@ -97,7 +96,7 @@ class AttackerTest {
     @Test
     void replayedPacketsAreIgnored() {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
-        cluster(KeyRing.of(key(1)));
+        cluster(KeySet.of(key(1)));
         generateTraffic();
         assertThat(events).hasSizeGreaterThanOrEqualTo(4 * nodes - 1); // a rumor, a message, a query, a leave
         Host restarted = sim.hosts().get(4);
@@ -124,7 +123,7 @@ class AttackerTest {
     @Test
     void packetsDelayedByHoursAreRejected() {
         nodes = TestRuns.size(3, 6);
-        cluster(KeyRing.of(key(1)));
+        cluster(KeySet.of(key(1)));
         Host sender = sim.hosts().get(2);
         PacketCapture capture = PacketCapture.on(sim, 1_000_000);
         sim.setOutboundLoss(sender, new Loss.Independent(1));
@@ -141,7 +140,7 @@ class AttackerTest {
     @Test
     void memberRejoinsAfterHoursOfIsolation() {
         nodes = TestRuns.size(3, 6);
-        cluster(KeyRing.of(key(1)));
+        cluster(KeySet.of(key(1)));
         Host isolated = sim.hosts().get(2);
         sim.setOutboundLoss(isolated, new Loss.Independent(1));
         sim.setInboundLoss(isolated, new Loss.Independent(1));
@@ -169,7 +168,7 @@ class AttackerTest {
 
     @Test
     void replayedConnectionIsIgnored() {
-        cluster(KeyRing.of(key(1)));
+        cluster(KeySet.of(key(1)));
         Map<String, Address> streams = new LinkedHashMap<>();
         Map<String, ByteArrayOutputStream> written = new LinkedHashMap<>();
         sim.observe(new Observer() {
@@ -201,9 +200,9 @@ class AttackerTest {
     @ValueSource(booleans = {false, true})
     void amplificationToAnUnvalidatedAddressIsAtMostThreefold(boolean encrypted) {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
-        cluster(encrypted ? KeyRing.of(key(1)) : null);
+        cluster(encrypted ? KeySet.of(key(1)) : null);
         generateTraffic();
-        Host fresh = sim.add(node(encrypted ? KeyRing.of(key(1)) : null)); // has seen none of the packets
+        Host fresh = sim.add(node(encrypted ? KeySet.of(key(1)) : null)); // has seen none of the packets
         join(fresh);
         sim.runFor(Duration.ofSeconds(5));
         for (Host host : List.of(sim.hosts().get(1), fresh)) {
@@ -216,7 +215,7 @@ class AttackerTest {
 
     @Test
     void oldKeyIsUnusedAfterRotation() {
-        cluster(KeyRing.of(key(1)));
+        cluster(KeySet.of(key(1)));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.UseKey(key(2)));
@@ -230,7 +229,7 @@ class AttackerTest {
 
     @Test
     void aNodeThatRestartsInTheMiddleOfARotationJoins() {
-        cluster(KeyRing.of(key(1)));
+        cluster(KeySet.of(key(1)));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.UseKey(key(2)));
@@ -253,7 +252,7 @@ class AttackerTest {
     @Test
     void evictingSenderStateLosesNoMembers() {
         nodes = TestRuns.size(3, 6);
-        cluster(KeyRing.of(key(1)));
+        cluster(KeySet.of(key(1)));
         PacketCapture capture = PacketCapture.on(sim, 1_000);
         sim.command(sim.hosts().get(1), new PublishRumor(new byte[50]));
         // Each clock jump gives the node a new sender identity, like thousands of restarts would.
@@ -270,8 +269,8 @@ class AttackerTest {
 
     @Test
     void bothSidesReportEncryptionMismatch() {
-        cluster(KeyRing.of(key(1)));
-        Host wrongKey = sim.add(node(KeyRing.of(key(2))));
+        cluster(KeySet.of(key(1)));
+        Host wrongKey = sim.add(node(KeySet.of(key(2))));
         Host plaintext = sim.add(node(null));
         join(wrongKey);
         join(plaintext);
