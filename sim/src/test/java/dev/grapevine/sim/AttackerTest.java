@@ -1,5 +1,7 @@
 package dev.grapevine.sim;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -7,8 +9,8 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
-import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
@@ -31,7 +33,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests against an attacker who has no key but can capture and inject packets on the cluster's network. */
 class AttackerTest {
