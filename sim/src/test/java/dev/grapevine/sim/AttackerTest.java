@@ -19,7 +19,7 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.topic.TopicCommand;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -44,16 +44,16 @@ class AttackerTest {
     private long bytesToVictim;
 
     private static byte[] key(int fill) {
-        byte[] key = new byte[KeySet.KEY_BYTES];
+        byte[] key = new byte[EncryptionKeys.KEY_BYTES];
         key[0] = (byte) fill;
         return key;
     }
 
-    private static MachineFactory node(@Nullable KeySet keys) {
+    private static MachineFactory node(@Nullable EncryptionKeys keys) {
         return start -> TestNodes.node(start, MembershipSettings.of(Profile.LAN), keys);
     }
 
-    private void cluster(@Nullable KeySet keys) {
+    private void cluster(@Nullable EncryptionKeys keys) {
         for (int i = 0; i < nodes; i++) sim.add(node(keys));
         for (Host host : sim.hosts()) join(host);
         sim.observe(new Observer() {
@@ -97,7 +97,7 @@ class AttackerTest {
     @Test
     void replayedPacketsAreIgnored() {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         generateTraffic();
         assertThat(events).hasSizeGreaterThanOrEqualTo(4 * nodes - 1); // a rumor, a message, a query, a leave
         Host restarted = sim.hosts().get(4);
@@ -124,7 +124,7 @@ class AttackerTest {
     @Test
     void packetsDelayedByHoursAreRejected() {
         nodes = TestRuns.size(3, 6);
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         Host sender = sim.hosts().get(2);
         PacketCapture capture = PacketCapture.on(sim, 1_000_000);
         sim.setOutboundLoss(sender, new Loss.Independent(1));
@@ -141,7 +141,7 @@ class AttackerTest {
     @Test
     void memberRejoinsAfterHoursOfIsolation() {
         nodes = TestRuns.size(3, 6);
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         Host isolated = sim.hosts().get(2);
         sim.setOutboundLoss(isolated, new Loss.Independent(1));
         sim.setInboundLoss(isolated, new Loss.Independent(1));
@@ -169,7 +169,7 @@ class AttackerTest {
 
     @Test
     void replayedConnectionIsIgnored() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         Map<String, Address> streams = new LinkedHashMap<>();
         Map<String, ByteArrayOutputStream> written = new LinkedHashMap<>();
         sim.observe(new Observer() {
@@ -201,9 +201,9 @@ class AttackerTest {
     @ValueSource(booleans = {false, true})
     void amplificationToAnUnvalidatedAddressIsAtMostThreefold(boolean encrypted) {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
-        cluster(encrypted ? KeySet.of(key(1)) : null);
+        cluster(encrypted ? EncryptionKeys.of(key(1)) : null);
         generateTraffic();
-        Host fresh = sim.add(node(encrypted ? KeySet.of(key(1)) : null)); // has seen none of the packets
+        Host fresh = sim.add(node(encrypted ? EncryptionKeys.of(key(1)) : null)); // has seen none of the packets
         join(fresh);
         sim.runFor(Duration.ofSeconds(5));
         for (Host host : List.of(sim.hosts().get(1), fresh)) {
@@ -216,7 +216,7 @@ class AttackerTest {
 
     @Test
     void oldKeyIsUnusedAfterRotation() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.UseKey(key(2)));
@@ -230,7 +230,7 @@ class AttackerTest {
 
     @Test
     void aNodeThatRestartsInTheMiddleOfARotationJoins() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.UseKey(key(2)));
@@ -253,7 +253,7 @@ class AttackerTest {
     @Test
     void evictingSenderStateLosesNoMembers() {
         nodes = TestRuns.size(3, 6);
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         PacketCapture capture = PacketCapture.on(sim, 1_000);
         sim.command(sim.hosts().get(1), new PublishRumor(new byte[50]));
         // Each clock jump gives the node a new sender identity, like thousands of restarts would.
@@ -270,8 +270,8 @@ class AttackerTest {
 
     @Test
     void bothSidesReportEncryptionMismatch() {
-        cluster(KeySet.of(key(1)));
-        Host wrongKey = sim.add(node(KeySet.of(key(2))));
+        cluster(EncryptionKeys.of(key(1)));
+        Host wrongKey = sim.add(node(EncryptionKeys.of(key(2))));
         Host plaintext = sim.add(node(null));
         join(wrongKey);
         join(plaintext);
