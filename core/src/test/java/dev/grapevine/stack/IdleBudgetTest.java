@@ -27,9 +27,9 @@ class IdleBudgetTest {
             assertThat(node.membership().liveMembers()).isEqualTo(size);
         bytes = 0;
         net.run(100 * NodeNet.SECOND);
-        double perNodeAndSecond = bytes / 100.0 / size;
+        double perNodePerSecond = bytes / 100.0 / size;
         // Coordinates, sent once a minute, account for 3 to 4 B/s. Sequence numbers below 128 take one byte less, and
         // the probe phase may add one probe within the 100 seconds.
-        assertThat(perNodeAndSecond).isBetween(maxBytesPerSecond - 3.0, maxBytesPerSecond * 1.01);
+        assertThat(perNodePerSecond).isBetween(maxBytesPerSecond - 3.0, maxBytesPerSecond * 1.01);
     }
 }
