@@ -58,7 +58,7 @@ final class EpidemicPage {
 
     private static List<List<String>> rows(EpidemicResult result) {
         List<Metric> metrics = new ArrayList<>(List.of(Metric.ROUNDS, Metric.T_AVE, Metric.PAYLOADS_PER_NODE));
-        if (result.experiment().spread() instanceof Dissemination.AntiEntropy)
+        if (result.experiment().dissemination() instanceof Dissemination.AntiEntropy)
             metrics.add(Metric.PAYLOADS_PER_DELIVERY);
         else metrics.addAll(List.of(Metric.RESIDUE, Metric.REACHED, Metric.COMPLETE));
         return metrics.stream().map(metric -> row(result, metric)).toList();
@@ -69,8 +69,8 @@ final class EpidemicPage {
         String value = "";
         String section = "";
         for (Theory.Reference reference :
-                Theory.referencesFor(result.epidemic(), result.experiment().spread())) {
-            if (reference.measure() != metric) continue;
+                Theory.referencesFor(result.epidemic(), result.experiment().dissemination())) {
+            if (reference.metric() != metric) continue;
             value = Numbers.format(reference.value());
             section = "§" + reference.section() + (reference.runs() == 0 ? ", exact" : "");
         }
@@ -99,7 +99,7 @@ final class EpidemicPage {
         Summary summary = result.summary();
         double[] simulated = percent(summary.curve());
         double[] theory =
-                percent(Theory.curve(result.epidemic(), result.experiment().spread(), simulated.length));
+                percent(Theory.curve(result.epidemic(), result.experiment().dissemination(), simulated.length));
         double[] x = new double[simulated.length];
         page.plain(String.format(
                 "%7s  %-" + BAR_WIDTH + "s  %8s  %s",
@@ -139,7 +139,7 @@ final class EpidemicPage {
     }
 
     private static void addPropagationTree(Page page, EpidemicResult result) {
-        if (!(result.experiment().spread() instanceof Dissemination.AntiEntropy)) return;
+        if (!(result.experiment().dissemination() instanceof Dissemination.AntiEntropy)) return;
         PropagationTree tree = PropagationTree.of(result.epidemic(), MAX_DRAWN_NODES, result.seed());
         int nodes = tree.node().length; // anti-entropy reaches every node
         String caption = "One epidemic with the same parameters"
