@@ -29,7 +29,7 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
     /** Completes once this node has everything that the others had at the time of the command; rejected on timeout. */
     public record Await(long timeoutNanos) implements Command {}
 
-    /** A sequence range of the protocol with this number. */
+    /** A sequence range of the protocol with wire id {@code number}. */
     record ProtocolRange(int number, SequenceRange range) {
         private ProtocolRange visitFields(Fields f) {
             int protocol = f.u8(number);
@@ -56,8 +56,8 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
 
     private static final int REQUIRED_RESPONSES = 3;
     private static final int MAX_WAITS = 1_000;
-    private static final long CHECK_NANOS = 20_000_000;
-    private static final long POLL_NANOS = 1_000_000_000;
+    private static final long CHECK_INTERVAL_NANOS = 20_000_000;
+    private static final long POLL_INTERVAL_NANOS = 1_000_000_000;
 
     /** A pending command; {@code missing} holds the ranges still to receive, by the member that has them. */
     private record Wait(long id, long deadlineNanos, Map<Address, List<ProtocolRange>> missing) {}
@@ -65,8 +65,8 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
     private final Supplier<List<ProtocolRange>> localRanges;
     private final Predicate<ProtocolRange> contains;
     private final List<Wait> waits = new ArrayList<>();
-    private long nextNanos = Long.MAX_VALUE;
-    private long polledNanos = Long.MIN_VALUE / 2;
+    private long nextCheckNanos = Long.MAX_VALUE;
+    private long lastPollNanos = Long.MIN_VALUE / 2;
     private int requiredResponses;
 
     /**
@@ -82,7 +82,7 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
 
     @Override
     public long nextDeadlineNanos() {
-        return nextNanos;
+        return nextCheckNanos;
     }
 
     @Override
@@ -93,7 +93,7 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
                     throw new IllegalArgumentException("too many pending initial syncs: the limit is " + MAX_WAITS);
                 long deadlineNanos = context.nowNanos() + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
                 waits.add(new Wait(id, deadlineNanos, new LinkedHashMap<>()));
-                polledNanos = Long.MIN_VALUE / 2; // this caller needs fresh responses
+                lastPollNanos = Long.MIN_VALUE / 2; // this caller needs fresh responses
             }
             case Input.Received<Message, Await>(Address from, Message message) -> {
                 if (message.isRequest())
@@ -108,14 +108,14 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
             default -> {}
         }
         if (waits.isEmpty()) return;
-        if (context.nowNanos() - polledNanos >= POLL_NANOS) poll(context, effects);
+        if (context.nowNanos() - lastPollNanos >= POLL_INTERVAL_NANOS) poll(context, effects);
         waits.removeIf(wait -> tryFinish(wait, context, effects));
-        nextNanos = waits.isEmpty() ? Long.MAX_VALUE : context.nowNanos() + CHECK_NANOS;
+        nextCheckNanos = waits.isEmpty() ? Long.MAX_VALUE : context.nowNanos() + CHECK_INTERVAL_NANOS;
     }
 
     /** Polls the members that have responded, and others until there are enough. */
     private void poll(ProtocolContext context, List<Effect<Message>> effects) {
-        polledNanos = context.nowNanos();
+        lastPollNanos = context.nowNanos();
         requiredResponses = Math.min(REQUIRED_RESPONSES, context.liveMembers() - 1);
         Set<Address> targets = new LinkedHashSet<>();
         for (Wait wait : waits) targets.addAll(wait.missing.keySet());
@@ -130,7 +130,7 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
             if (wait.missing.size() < REQUIRED_RESPONSES) wait.missing.put(from, new ArrayList<>(remote));
             return;
         }
-        // Sources that the member no longer has have expired.
+        // Stop waiting for sources that the member no longer lists: they have expired.
         Set<Long> sources = new HashSet<>();
         for (ProtocolRange range : remote) sources.add(range.range().source());
         before.removeIf(range -> !sources.contains(range.range().source()));
@@ -142,15 +142,15 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
             ranges.removeIf(contains);
             missing += ranges.size();
         }
-        int others = context.liveMembers() - 1;
+        int peerCount = context.liveMembers() - 1;
         boolean enoughResponses =
-                others == 0 ? !context.isJoining() : requiredResponses > 0 && wait.missing.size() >= requiredResponses;
+                peerCount == 0 ? !context.isJoining() : requiredResponses > 0 && wait.missing.size() >= requiredResponses;
         if (enoughResponses && missing == 0) {
             effects.add(new Effect.Complete<>(wait.id));
             return true;
         }
         if (context.nowNanos() < wait.deadlineNanos) return false;
-        String reason = others == 0
+        String reason = peerCount == 0
                 ? "no seed has responded yet"
                 : !enoughResponses
                         ? "too few members have responded"

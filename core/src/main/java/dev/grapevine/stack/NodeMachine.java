@@ -53,13 +53,13 @@ public final class NodeMachine implements Machine {
     /** The protocol version of this code, which is also the oldest that it supports. */
     public static final int PROTOCOL = 1;
 
-    private static final long MIN_KNOWN_PEERS_NANOS = 1_000_000_000L; // the interval doubles each time
-    private static final long MAX_KNOWN_PEERS_NANOS = 64_000_000_000L;
+    private static final long MIN_KNOWN_PEERS_INTERVAL_NANOS = 1_000_000_000L; // the interval doubles each time
+    private static final long MAX_KNOWN_PEERS_INTERVAL_NANOS = 64_000_000_000L;
     private static final int MAX_KNOWN_PEERS = 256;
     private static final long SNAPSHOT_NANOS_PER_MEMBER =
             500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
     private static final int MESSAGE_HEADER_BYTES = 8; // type and length of a message, with some slack
-    private static final int MAX_MESSAGES = 4096; // per TCP packet
+    private static final int MAX_MESSAGES_PER_PACKET = 4096; // per TCP packet
     private static final int MAX_RETAINED_EFFECTS = 256;
 
     private final NodeSettings settings;
@@ -78,12 +78,12 @@ public final class NodeMachine implements Machine {
     private final WallClock clock = new WallClock();
     private long goodPackets;
     private long knownPeersVersion;
-    private long knownPeersIntervalNanos = MIN_KNOWN_PEERS_NANOS;
+    private long knownPeersIntervalNanos = MIN_KNOWN_PEERS_INTERVAL_NANOS;
     private long knownPeersDueNanos; // next check for changed peer addresses; 0 at the start
-    private long joinDueNanos = Long.MAX_VALUE; // pending joins complete then, even if no seed has responded
-    private final List<Long> joins = new ArrayList<>(); // ids of pending join commands
-    private long leaveCommand = -1;
-    private boolean done;
+    private long joinDueNanos = Long.MAX_VALUE; // pending joins complete at this time even if no seed has responded
+    private final List<Long> pendingJoins = new ArrayList<>(); // ids of pending join commands
+    private long leaveCommandId = -1;
+    private boolean stopped;
 
     /**
      * Creates a node.
@@ -114,7 +114,7 @@ public final class NodeMachine implements Machine {
         envelope = new Envelope(settings.cluster(), settings.keys(), settings.secret());
         membership = new Membership(self, settings.membership(), random.split());
         sessions = new PeerSessions(envelope, settings.protocols().historyNanos() / 2);
-        writer = new PacketWriter(envelope, sessions, membership.queue(), membership::transmissions);
+        writer = new PacketWriter(envelope, sessions, membership.queue(), membership::retransmitLimit);
         streams = new NodeStreams(new StreamReceiver(), writer, envelope);
         protocols = new ProtocolDispatcher(settings, random);
         samplingRandom = random.split();
@@ -124,7 +124,7 @@ public final class NodeMachine implements Machine {
 
     @Override
     public void handle(Input input, long nowNanos, Effects effects) {
-        if (done) {
+        if (stopped) {
             if (input instanceof Input.CommandReceived onCommand)
                 effects.add(new Effect.Reject(onCommand.id(), "the node has left the cluster"));
             return;
@@ -137,15 +137,15 @@ public final class NodeMachine implements Machine {
             case Input.Datagram(Address from, ByteBuffer packet) -> {
                 ByteBuffer body = sessions.decode(from, packet);
                 // Return early: a flood of bad packets must cost little.
-                if (body == null || !messages(body, Route.datagram(from), null)) return;
+                if (body == null || !handleMessages(body, Route.datagram(from), null)) return;
             }
-            case Input.StreamAccepted(long stream, Address from) -> streams.accepted(stream, from);
-            case Input.StreamConnected(long stream) -> streams.connected(stream);
-            case Input.StreamBytes(long stream, ByteBuffer bytes) -> streams.bytes(stream, bytes);
-            case Input.StreamDrained(long stream) -> streams.drained(stream);
+            case Input.StreamAccepted(long stream, Address from) -> streams.onAccepted(stream, from);
+            case Input.StreamConnected(long stream) -> streams.onConnected(stream);
+            case Input.StreamBytes(long stream, ByteBuffer bytes) -> streams.onBytes(stream, bytes);
+            case Input.StreamDrained(long stream) -> streams.onDrained(stream);
             case Input.StreamEnded(long stream) -> streams.finish(stream);
-            case Input.StreamClosed(long stream, CloseReason reason) -> streams.closed(stream, reason);
-            case Input.CommandReceived(long id, Command command) -> command(id, command);
+            case Input.StreamClosed(long stream, CloseReason reason) -> streams.onClosed(stream, reason);
+            case Input.CommandReceived(long id, Command command) -> handleCommand(id, command);
             case Input.WallClock(long epochMillis) -> {
                 // A clone of this process must not reuse nonces.
                 if (envelope.isEncrypted() && clock.isDiscontinuity(epochMillis))
@@ -161,14 +161,14 @@ public final class NodeMachine implements Machine {
         }
         perform();
         protocols.flush(context);
-        if (!joins.isEmpty()) resolveJoins();
+        if (!pendingJoins.isEmpty()) resolveJoins();
         writer.flush();
         streams.closeFinished();
     }
 
     @Override
     public long nextDeadlineNanos() {
-        if (done) return Long.MAX_VALUE;
+        if (stopped) return Long.MAX_VALUE;
         return Math.min(
                 Math.min(Math.min(knownPeersDueNanos, joinDueNanos), streams.nextDeadlineNanos()),
                 Math.min(membership.nextDeadlineNanos(), protocols.nextDeadlineNanos()));
@@ -187,7 +187,7 @@ public final class NodeMachine implements Machine {
             else if (!settings.knownPeers().isEmpty())
                 toMembership(new Membership.Input.KnownPeers(settings.knownPeers()));
             knownPeersDueNanos = context.nowNanos + knownPeersIntervalNanos;
-            knownPeersIntervalNanos = Math.min(2 * knownPeersIntervalNanos, MAX_KNOWN_PEERS_NANOS);
+            knownPeersIntervalNanos = Math.min(2 * knownPeersIntervalNanos, MAX_KNOWN_PEERS_INTERVAL_NANOS);
         }
         if (context.nowNanos >= joinDueNanos) completeJoins();
         streams.tick();
@@ -206,7 +206,7 @@ public final class NodeMachine implements Machine {
         context.publish(new NodeEvent.KnownPeersChanged(addresses));
     }
 
-    private void command(long id, Command command) {
+    private void handleCommand(long id, Command command) {
         try {
             Member conflicting = membership.conflictingMember();
             if (conflicting != null && needsCluster(command))
@@ -254,11 +254,11 @@ public final class NodeMachine implements Machine {
             if (member.status() != Status.FAILED)
                 throw new IllegalArgumentException("cannot force " + name + " to leave: it has not failed");
         }
-        if (command instanceof MemberCommand.Leave) leaveCommand = id;
+        if (command instanceof MemberCommand.Leave) leaveCommandId = id;
         toMembership(new Membership.Input.CommandReceived(command));
         switch (command) {
             case MemberCommand.Join join -> {
-                joins.add(id);
+                pendingJoins.add(id);
                 joinDueNanos = context.nowNanos + settings.membership().seedRetryNanos();
             }
             case MemberCommand.Leave leave -> {} // completes on LeaveDone
@@ -284,14 +284,14 @@ public final class NodeMachine implements Machine {
     private void resolveJoins() {
         Member conflicting = membership.conflictingMember();
         if (conflicting != null) {
-            for (long id : joins) context.reject(id, nameConflictMessage(conflicting));
-            joins.clear();
+            for (long id : pendingJoins) context.reject(id, nameConflictMessage(conflicting));
+            pendingJoins.clear();
         } else if (membership.liveMembers() > 1) completeJoins();
     }
 
     private void completeJoins() {
-        for (long id : joins) context.complete(id, NodeCommand.Done.DONE);
-        joins.clear();
+        for (long id : pendingJoins) context.complete(id, NodeCommand.Done.DONE);
+        pendingJoins.clear();
         joinDueNanos = Long.MAX_VALUE;
     }
 
@@ -302,7 +302,7 @@ public final class NodeMachine implements Machine {
     // ---- packets ----
 
     /** Decodes all messages of a packet, then handles them. Returns false and counts the packet if any is malformed. */
-    private boolean messages(ByteBuffer body, Route from, NodeStreams.@Nullable Stream stream) {
+    private boolean handleMessages(ByteBuffer body, Route from, NodeStreams.@Nullable Stream stream) {
         decoded.clear();
         try {
             TypedMessage.forEach(body, this::decode);
@@ -336,7 +336,7 @@ public final class NodeMachine implements Machine {
     private void decode(ByteBuffer fields, int type) {
         Encodable message = read(type, fields, this::onMemberDecoded);
         if (message == null) return; // unknown type from a newer version
-        if (decoded.size() >= MAX_MESSAGES) throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
+        if (decoded.size() >= MAX_MESSAGES_PER_PACKET) throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
         decoded.add(new TypedMessage(type, message));
     }
 
@@ -353,7 +353,7 @@ public final class NodeMachine implements Machine {
     private final class StreamReceiver implements NodeStreams.Receiver {
         @Override
         public boolean onPacket(ByteBuffer body, NodeStreams.Stream from) {
-            return NodeMachine.this.messages(body, new Route(from.peer, from.id), from);
+            return NodeMachine.this.handleMessages(body, new Route(from.peer, from.id), from);
         }
 
         @Override
@@ -408,9 +408,9 @@ public final class NodeMachine implements Machine {
             }
             case Membership.Effect.LeaveDone() -> {
                 writer.flush();
-                if (leaveCommand >= 0) context.complete(leaveCommand, NodeCommand.Done.DONE);
+                if (leaveCommandId >= 0) context.complete(leaveCommandId, NodeCommand.Done.DONE);
                 streams.closeAll();
-                done = true;
+                stopped = true;
             }
         }
     }
@@ -523,12 +523,12 @@ public final class NodeMachine implements Machine {
         return membership;
     }
 
-    /** Returns the rumors of this node. */
+    /** Returns the rumor protocol. */
     public RumorProtocol rumors() {
         return protocols.get(RumorProtocol.class);
     }
 
-    /** Returns the topics of this node. */
+    /** Returns the topic protocol. */
     public TopicProtocol topics() {
         return protocols.get(TopicProtocol.class);
     }
@@ -543,7 +543,7 @@ public final class NodeMachine implements Machine {
         return protocols.byName(writer.sentBytes);
     }
 
-    /** Packets dropped for this reason since the start. */
+    /** Returns the number of packets dropped for this reason. */
     public long badPackets(Reason reason) {
         return sessions.badPackets(reason);
     }

@@ -40,7 +40,7 @@ final class NodeStreams {
 
     /** Handles what arrives on streams. */
     interface Receiver {
-        /** Handles the messages of a valid packet; returns false if they are bad. */
+        /** Handles the messages of a valid packet; returns false if one is malformed. */
         boolean onPacket(ByteBuffer body, Stream from);
 
         /** Reports that a probe's stream connected or failed. */
@@ -59,7 +59,7 @@ final class NodeStreams {
         /** The remote end; for an accepted stream the port is ephemeral. */
         final Address peer;
         /** The sequence number of its probe; -1 for none. */
-        final int probe;
+        final int probeSequence;
         /** The sender's advertised address; null until it has identified itself. */
         @Nullable
         Address sender;
@@ -79,7 +79,7 @@ final class NodeStreams {
             this.id = id;
             this.session = session;
             this.peer = peer;
-            this.probe = probe;
+            this.probeSequence = probe;
             this.isProtocolStream = isProtocolStream;
         }
     }
@@ -87,7 +87,7 @@ final class NodeStreams {
     private final Receiver receiver;
     private final PacketWriter writer;
     private final Envelope envelope;
-    private final Timers<Long> idle = new Timers<>();
+    private final Timers<Long> idleTimers = new Timers<>();
     private final Map<Long, Stream> streams = new LinkedHashMap<>();
     private final Map<Address, Stream> protocolStreams = new LinkedHashMap<>();
     private final Set<Long> unauthenticated = new LinkedHashSet<>(); // oldest first
@@ -151,10 +151,10 @@ final class NodeStreams {
         effects.add(new Effect.OpenStream(stream.id, stream.peer, timeoutNanos));
     }
 
-    void connected(long id) {
+    void onConnected(long id) {
         Stream stream = streams.get(id);
         if (stream == null || stream.closed) return;
-        if (stream.probe >= 0) receiver.onProbeStream(new Membership.Input.StreamAccepted(stream.peer, stream.probe));
+        if (stream.probeSequence >= 0) receiver.onProbeStream(new Membership.Input.StreamAccepted(stream.peer, stream.probeSequence));
         if (stream.session.isReady()) start(stream);
     }
 
@@ -171,7 +171,7 @@ final class NodeStreams {
         stream.queued.clear();
     }
 
-    void drained(long id) {
+    void onDrained(long id) {
         Stream stream = streams.get(id);
         if (stream == null || !stream.isProtocolStream || !stream.queued.isEmpty()) return;
         stream.queuedBytes = 0;
@@ -180,7 +180,7 @@ final class NodeStreams {
 
     // ---- accepted ----
 
-    void accepted(long id, Address from) {
+    void onAccepted(long id, Address from) {
         if (streams.size() >= MAX_STREAMS) {
             effects.add(new Effect.CloseStream(id));
             return;
@@ -190,7 +190,7 @@ final class NodeStreams {
         stream.frames.setMaxBytes(MAX_UNAUTHENTICATED_PACKET);
         streams.put(id, stream);
         unauthenticated.add(id);
-        idle.set(id, nowNanos + AUTHENTICATION_TIMEOUT_NANOS);
+        idleTimers.set(id, nowNanos + AUTHENTICATION_TIMEOUT_NANOS);
         if (unauthenticated.size() > MAX_UNAUTHENTICATED)
             finish(unauthenticated.iterator().next());
         if (envelope.isEncrypted()) effects.add(new Effect.WriteStream(id, session.hello()));
@@ -202,7 +202,7 @@ final class NodeStreams {
         if (stream != null && !stream.closed) write(stream, typed);
     }
 
-    void bytes(long id, ByteBuffer bytes) {
+    void onBytes(long id, ByteBuffer bytes) {
         Stream stream = streams.get(id);
         if (stream == null || stream.corrupt || stream.closed) return;
         if (!unauthenticated.contains(id)) touch(stream);
@@ -211,7 +211,7 @@ final class NodeStreams {
         if (stream.corrupt) stream.frames = new FrameDecoder(0);
         bufferedBytes += stream.frames.bufferedBytes();
         // Close a probe's stream after its ack, and any stream after a malformed packet.
-        if (stream.corrupt || stream.probe >= 0 && stream.replied) finish(id);
+        if (stream.corrupt || stream.probeSequence >= 0 && stream.replied) finish(id);
     }
 
     /** Handles received bytes. Returns false if the stream must be closed. */
@@ -252,7 +252,7 @@ final class NodeStreams {
         finished.add(id);
     }
 
-    // ---- both ----
+    // ---- outgoing and accepted ----
 
     /** Writes messages as one packet. */
     private void write(Stream stream, TypedMessage... messages) {
@@ -262,24 +262,24 @@ final class NodeStreams {
     }
 
     private void touch(Stream stream) {
-        idle.set(stream.id, nowNanos + (stream.isProtocolStream ? PROTOCOL_IDLE_TIMEOUT_NANOS : IDLE_TIMEOUT_NANOS));
+        idleTimers.set(stream.id, nowNanos + (stream.isProtocolStream ? PROTOCOL_IDLE_TIMEOUT_NANOS : IDLE_TIMEOUT_NANOS));
     }
 
-    void closed(long id, CloseReason reason) {
+    void onClosed(long id, CloseReason reason) {
         Stream stream = streams.remove(id);
         if (stream == null) return;
-        idle.cancel(id);
+        idleTimers.cancel(id);
         unauthenticated.remove(id);
         bufferedBytes -= stream.frames.bufferedBytes();
-        if (stream.probe >= 0 && !stream.replied)
-            receiver.onProbeStream(new Membership.Input.StreamFailed(stream.peer, stream.probe, reason));
+        if (stream.probeSequence >= 0 && !stream.replied)
+            receiver.onProbeStream(new Membership.Input.StreamFailed(stream.peer, stream.probeSequence, reason));
         if (!stream.isProtocolStream) return;
         protocolStreams.remove(stream.peer, stream);
         if (stream.queuedBytes > 0 || stream.overflowed) receiver.onStreamFailed(stream.peer);
     }
 
     void tick() {
-        for (Long due; (due = idle.pollDue(nowNanos)) != null; ) {
+        for (Long due; (due = idleTimers.pollDue(nowNanos)) != null; ) {
             Stream stream = streams.get(due);
             // Still sending. The driver times the connection out if it stalls.
             if (stream != null && stream.isProtocolStream && stream.queuedBytes > 0) touch(stream);
@@ -288,7 +288,7 @@ final class NodeStreams {
     }
 
     long nextDeadlineNanos() {
-        return idle.nextDeadlineNanos();
+        return idleTimers.nextDeadlineNanos();
     }
 
     /** Closes finished streams. Runs last, because this input's effects may include replies on them. */

@@ -25,31 +25,31 @@ final class PacketWriter {
     private final Envelope envelope;
     private final PeerSessions sessions;
     private final UpdateQueue queue;
-    private final IntSupplier transmissions; // retransmit limit of an update
+    private final IntSupplier retransmitLimit; // retransmit limit of an update
     private final Predicate<Update> packer = this::packUpdate;
-    private final Fields fields = Fields.growingWriter(); // of the next message
-    private final Fields updateFields = Fields.growingWriter(); // of a piggybacked update
+    private final Fields fields = Fields.growingWriter(); // encode buffer for the next message
+    private final Fields updateFields = Fields.growingWriter(); // encode buffer for a piggybacked update
     private Effects effects = new Effects();
     private @Nullable ByteBuffer packet;
     private Address to = Address.loopback(0);
     private int end;
-    private boolean joining; // the packet contains a join
+    private boolean containsJoin; // the packet contains a join
 
     /** Bytes of all messages, by the number of their protocol; 0 for membership. */
     final long[] sentBytes = new long[ProtocolDispatcher.NUMBER_LIMIT];
 
-    PacketWriter(Envelope envelope, PeerSessions sessions, UpdateQueue queue, IntSupplier transmissions) {
+    PacketWriter(Envelope envelope, PeerSessions sessions, UpdateQueue queue, IntSupplier retransmitLimit) {
         this.envelope = envelope;
         this.sessions = sessions;
         this.queue = queue;
-        this.transmissions = transmissions;
+        this.retransmitLimit = retransmitLimit;
     }
 
     void begin(Effects effects) {
         this.effects = effects;
     }
 
-    /** Returns the bytes of messages that fit one packet. */
+    /** Returns the space for messages in one packet, in bytes. */
     int bodyBytes() {
         return MAX_BYTES - envelope.overheadBytes();
     }
@@ -58,7 +58,7 @@ final class PacketWriter {
     void datagram(Address to, int type, Encodable message) {
         encode(message, fields);
         put(type, fields, reserve(to, TypedMessage.sizeBytes(fields.position())));
-        joining |= message instanceof Message.Join;
+        containsJoin |= message instanceof Message.Join;
     }
 
     private static void encode(Encodable message, Fields fields) {
@@ -106,7 +106,7 @@ final class PacketWriter {
         // Piggybacked updates must not exceed the amplification limit of an unvalidated address.
         int allowance = sessions.allowance(to);
         if (allowance < end) end = Math.max(current.position(), allowance - trailerBytes());
-        if (queue.size() > 0) queue.drain(packer, transmissions.getAsInt());
+        if (queue.size() > 0) queue.drain(packer, retransmitLimit.getAsInt());
         send(current);
     }
 
@@ -115,7 +115,7 @@ final class PacketWriter {
         flush();
         for (int i = 0; i < count && queue.size() > 0; i++) {
             ByteBuffer opened = open(to, 0);
-            if (queue.drain(packer, transmissions.getAsInt()) == 0) {
+            if (queue.drain(packer, retransmitLimit.getAsInt()) == 0) {
                 packet = null;
                 return;
             }
@@ -132,8 +132,8 @@ final class PacketWriter {
     }
 
     private void send(ByteBuffer current) {
-        sessions.send(to, current, joining);
+        sessions.send(to, current, containsJoin);
         packet = null;
-        joining = false;
+        containsJoin = false;
     }
 }

@@ -34,10 +34,10 @@ final class PeerSessions {
     private static final long PENDING_TIMEOUT_NANOS = 2_000_000_000L; // the protocols have retried by then
     private static final int MIN_VALIDATED = 64; // cache size; an evicted address is validated again
     private static final int MAX_VALIDATED = 1024;
-    private static final long COOKIE_NANOS = 3_600_000_000_000L;
-    private static final int MAX_REPLIES = 100; // per second, to packets that cannot be decrypted
+    private static final long COOKIE_ROTATION_NANOS = 3_600_000_000_000L;
+    private static final int MAX_REPLIES_PER_SECOND = 100; // per second, to packets that cannot be decrypted
     private static final long SECOND_NANOS = 1_000_000_000L;
-    private static final long REPORT_NANOS = 60_000_000_000L;
+    private static final long REPORT_INTERVAL_NANOS = 60_000_000_000L;
     private static final int MIN_SENDERS = 4096;
     private static final int MAX_IDENTITIES = 4;
 
@@ -63,19 +63,19 @@ final class PeerSessions {
     private final long idleTimeoutNanos;
     private final ProcessSecret secret;
     private final long[] badCounts = new long[Reason.values().length];
-    private final long[] reported = new long[badCounts.length]; // bad packets already reported in an event
+    private final long[] reportedCounts = new long[badCounts.length]; // bad packets already reported in an event
     private final long[] reportedNanos = new long[badCounts.length];
-    private final ReplayWindow window = new ReplayWindow();
+    private final ReplayWindow replayWindow = new ReplayWindow();
     private final Map<Address, Peer> peers = new LinkedHashMap<>();
     private final Map<Long, PendingPackets> pending = new LinkedHashMap<>(); // by the cookie that must be echoed
     private int pendingBytes;
     private int[] validated = new int[MIN_VALIDATED]; // direct-mapped cache, indexed by address hash
     private final long addressSeed;
-    private final List<Long> identities = new ArrayList<>(); // under which peers may address this node, newest last
+    private final List<Long> identities = new ArrayList<>(); // identities under which peers may address this node, newest last
     private @Nullable Member self;
-    private int members;
+    private int memberCount;
     private long resets;
-    private long repliesNanos;
+    private long replyWindowStartNanos;
     private int replies;
 
     private Effects effects = new Effects();
@@ -108,7 +108,7 @@ final class PeerSessions {
     void begin(long nowNanos, Effects effects, Member self, int members) {
         this.nowNanos = nowNanos;
         this.effects = effects;
-        this.members = members;
+        this.memberCount = members;
         sender = null;
         if (self == this.self) return;
         this.self = self;
@@ -126,8 +126,8 @@ final class PeerSessions {
     /** Records the identity of a member that appeared in a valid packet. */
     void onMemberSeen(Member member) {
         if (!envelope.isEncrypted()) return;
-        Peer known = peers.get(member.address());
-        if (known == null || known.generation < member.generation())
+        Peer peer = peers.get(member.address());
+        if (peer == null || peer.generation < member.generation())
             peers.put(member.address(), new Peer(identity(member), member.generation(), List.of()));
     }
 
@@ -136,7 +136,7 @@ final class PeerSessions {
      * its last handshake predates it. One that lacks it replies with a handshake.
      */
     void clearKeyIds() {
-        peers.replaceAll((address, known) -> new Peer(known.identity, known.generation, List.of()));
+        peers.replaceAll((address, peer) -> new Peer(peer.identity, peer.generation, List.of()));
     }
 
     // ---- receiving
@@ -177,9 +177,9 @@ final class PeerSessions {
      */
     private boolean isFresh(Address from, @Nullable Handshake handshake) {
         if (!envelope.isEncrypted()) return true;
-        boolean fresh = nowNanos - window.freshNanos(senderSalt) < idleTimeoutNanos
+        boolean fresh = nowNanos - replayWindow.freshNanos(senderSalt) < idleTimeoutNanos
                 || handshake != null && (pending.containsKey(handshake.echo()) || isCookie(from, handshake.echo()));
-        if (fresh) window.markFresh(senderSalt, nowNanos);
+        if (fresh) replayWindow.markFresh(senderSalt, nowNanos);
         return fresh;
     }
 
@@ -206,14 +206,14 @@ final class PeerSessions {
         badCounts[index]++;
         // Decryption failures are routine: a member that has not noticed a restart causes them too.
         if (!isConfigMismatch(reason) && reason != Reason.UNKNOWN_VERSION || reason == Reason.DECRYPTION_FAILED) return;
-        if (reported[index] > 0 && nowNanos - reportedNanos[index] < REPORT_NANOS) return;
+        if (reportedCounts[index] > 0 && nowNanos - reportedNanos[index] < REPORT_INTERVAL_NANOS) return;
         effects.add(
-                new Effect.Publish(new NodeEvent.PacketsRejected(from, reason, badCounts[index] - reported[index])));
-        reported[index] = badCounts[index];
+                new Effect.Publish(new NodeEvent.PacketsRejected(from, reason, badCounts[index] - reportedCounts[index])));
+        reportedCounts[index] = badCounts[index];
         reportedNanos[index] = nowNanos;
     }
 
-    /** Packets dropped for this reason since the start. */
+    /** Returns the number of packets dropped for this reason. */
     long badPackets(Reason reason) {
         return badCounts[reason.ordinal()];
     }
@@ -222,8 +222,8 @@ final class PeerSessions {
         if (!envelope.isEncrypted() || binding == Binding.UNBOUND) return envelope.body(packet);
         if (binding == Binding.STREAM) throw new MalformedPacketException(Reason.DECRYPTION_FAILED, packet.position());
         ByteBuffer body = binding == Binding.REPLY ? envelope.body(packet, envelope.salt()) : decryptForSelf(packet);
-        if (window.senders() > MIN_SENDERS + 4 * members) reset();
-        if (!window.isNew(senderSalt, envelope.counter(packet), nowNanos))
+        if (replayWindow.senders() > MIN_SENDERS + 4 * memberCount) reset();
+        if (!replayWindow.isNew(senderSalt, envelope.counter(packet), nowNanos))
             throw new MalformedPacketException(Reason.REPLAYED, packet.position());
         return body;
     }
@@ -240,11 +240,11 @@ final class PeerSessions {
 
     private boolean mayReply() {
         if (allowance < envelope.overheadBytes() + newHandshake(0, 0).sizeBytes()) return false;
-        if (nowNanos - repliesNanos >= SECOND_NANOS) {
-            repliesNanos = nowNanos;
+        if (nowNanos - replyWindowStartNanos >= SECOND_NANOS) {
+            replyWindowStartNanos = nowNanos;
             replies = 0;
         }
-        return ++replies <= MAX_REPLIES;
+        return ++replies <= MAX_REPLIES_PER_SECOND;
     }
 
     /**
@@ -252,7 +252,7 @@ final class PeerSessions {
      * any more, so the node also changes its identity.
      */
     private void reset() {
-        window.clear();
+        replayWindow.clear();
         peers.clear();
         identities.clear();
         identities.add(secret.derive(Purpose.SALT, ++resets, 0, 0));
@@ -266,10 +266,10 @@ final class PeerSessions {
         if (packets != null) {
             pendingBytes -= packets.bytes;
             markValidated(packets.to);
-            learn(packets.to, handshake);
+            updatePeer(packets.to, handshake);
         }
         if (handshake.echo() != 0 && isCookie(from, handshake.echo())) markValidated(from);
-        if (!untrusted) learn(from, handshake);
+        if (!untrusted) updatePeer(from, handshake);
         List<byte[]> bodies = packets == null ? List.of() : packets.bodies;
         int next = 0;
         if (handshake.cookie() != 0) {
@@ -281,7 +281,7 @@ final class PeerSessions {
         for (; next < bodies.size(); next++) transmit(from, Binding.REPLY, null, bodies.get(next), senderKeyId);
     }
 
-    private void learn(Address address, Handshake handshake) {
+    private void updatePeer(Address address, Handshake handshake) {
         if (envelope.isEncrypted())
             peers.put(address, new Peer(handshake.identity(), handshake.generation(), handshake.keyIds()));
     }
@@ -298,18 +298,18 @@ final class PeerSessions {
     // Computes the stateless cookie of an address, which only a receiver at that address learns.
     private long cookie(Address address, long atNanos) {
         return secret.derive(
-                Purpose.COOKIE, address.high(), address.low(), atNanos / COOKIE_NANOS << 16 | address.port() & 0xFFFF);
+                Purpose.COOKIE, address.high(), address.low(), atNanos / COOKIE_ROTATION_NANOS << 16 | address.port() & 0xFFFF);
     }
 
     private boolean isCookie(Address address, long echo) {
-        return echo == cookie(address, nowNanos) || echo == cookie(address, nowNanos - COOKIE_NANOS);
+        return echo == cookie(address, nowNanos) || echo == cookie(address, nowNanos - COOKIE_ROTATION_NANOS);
     }
 
     // ---- address validation
 
     /** Marks an address as validated: it echoed a value that only it had received. */
     void markValidated(Address address) {
-        if (validated.length < MAX_VALIDATED && validated.length < 4 * members)
+        if (validated.length < MAX_VALIDATED && validated.length < 4 * memberCount)
             validated = new int[2 * validated.length];
         long hash = hash(address);
         validated[(int) hash & validated.length - 1] = fingerprint(hash);
@@ -345,13 +345,13 @@ final class PeerSessions {
     /**
      * Sends a packet whose body ends at its position, immediately or after a handshake.
      *
-     * @param joining whether the packet contains a join, which requires a validated address
+     * @param containsJoin whether the packet contains a join, which requires a validated address
      */
-    void send(Address to, ByteBuffer packet, boolean joining) {
+    void send(Address to, ByteBuffer packet, boolean containsJoin) {
         boolean isReply = to.equals(sender);
         Peer peer = isReply ? null : peers.get(to);
         int size = packet.position() - envelope.headerBytes() + envelope.overheadBytes();
-        if (joining || size > allowance(to) || envelope.isEncrypted() && !isReply && peer == null) {
+        if (containsJoin || size > allowance(to) || envelope.isEncrypted() && !isReply && peer == null) {
             buffer(to, packet);
             return;
         }

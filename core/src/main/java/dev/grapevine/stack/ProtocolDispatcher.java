@@ -69,11 +69,11 @@ final class ProtocolDispatcher {
     /** Passes inputs to one protocol, performs its effects, and caches its digest and deadline. */
     private final class Runner<M extends Encodable, C> {
         final String name;
-        final int number; // of the protocol on the wire
+        final int number; // the protocol's id on the wire
         final Function<ByteBuffer, M> decoder; // decodes one message that fills the buffer
         final Protocol<M, C> protocol;
-        private final Class<M> messages;
-        private final Class<C> commands;
+        private final Class<M> messageType;
+        private final Class<C> commandType;
         boolean hadInput = true;
         long nextDeadlineNanos;
         int digest;
@@ -81,25 +81,25 @@ final class ProtocolDispatcher {
         Runner(
                 String name,
                 int number,
-                Class<M> messages,
-                Class<C> commands,
+                Class<M> messageType,
+                Class<C> commandType,
                 Function<ByteBuffer, M> decoder,
                 Protocol<M, C> protocol) {
             this.name = name;
             this.number = number;
-            this.messages = messages;
-            this.commands = commands;
+            this.messageType = messageType;
+            this.commandType = commandType;
             this.decoder = decoder;
             this.protocol = protocol;
         }
 
         void onMessage(Address from, Encodable message, NodeContext node) {
-            dispatch(new Input.Received<>(from, messages.cast(message)), node);
+            dispatch(new Input.Received<>(from, messageType.cast(message)), node);
         }
 
         boolean onCommand(long id, Command command, NodeContext node) {
-            if (!commands.isInstance(command)) return false;
-            dispatch(new Input.CommandReceived<>(id, commands.cast(command)), node);
+            if (!commandType.isInstance(command)) return false;
+            dispatch(new Input.CommandReceived<>(id, commandType.cast(command)), node);
             return true;
         }
 
@@ -134,7 +134,7 @@ final class ProtocolDispatcher {
     }
 
     private static final long HEARTBEAT_NANOS = 60_000_000_000L;
-    static final int FIRST_NUMBER = 32; // smaller ones belong to membership
+    static final int FIRST_NUMBER = 32; // lower numbers are membership message types
 
     /** Exclusive upper bound of protocol numbers. */
     static final int NUMBER_LIMIT = 48;

@@ -29,17 +29,17 @@ import org.jspecify.annotations.Nullable;
 final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadcast.Broadcast> {
     static final int NUMBER = 46;
 
-    private static final int BRANCHES = 8;
+    private static final int FANOUT = 8;
     private static final long SECOND_NANOS = 1_000_000_000L;
-    private static final long PACKET_NANOS = 1_000_000; // batching interval
+    private static final long BATCH_INTERVAL_NANOS = 1_000_000;
     private static final long WHOLE_RING = -1; // unsigned; excludes this node's own position
 
     /** Broadcasts a message of the protocol {@code number}. Never completes. */
     record Broadcast(int number, Encodable message) {}
 
     /**
-     * A message of the protocol {@code number}, for all members at the next {@code length} positions after the
-     * receiver's, unsigned.
+     * A broadcast message of the protocol {@code number}. The receiver forwards it to all members within the next
+     * {@code length} ring positions (unsigned) after its own.
      */
     record Message(Address origin, long length, int number, Encodable message) implements Encodable {
         /** Decodes what {@link #visitFields} writes; {@code decoder} decodes the inner message. */
@@ -64,9 +64,9 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
     private final Map<Address, List<Message>> outbox = new LinkedHashMap<>(); // messages to one peer share packets
     private final long bytesPerSecond;
     private final boolean plaintext;
-    private long outboxNanos = Long.MAX_VALUE;
+    private long flushAtNanos = Long.MAX_VALUE;
     private long nextPacketNanos = Long.MIN_VALUE; // earliest time of the next batch
-    private long secondNanos;
+    private long windowStartNanos;
     private long forwardedBytes; // in the current second
 
     /**
@@ -87,8 +87,8 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
             case Input.CommandReceived<Message, Broadcast>(long id, Broadcast(int number, Encodable message)) ->
                 forward(new Message(self, WHOLE_RING, number, message), context);
             case Input.Received<Message, Broadcast>(Address from, Message message) -> {
-                if (context.nowNanos() - secondNanos >= SECOND_NANOS) {
-                    secondNanos = context.nowNanos();
+                if (context.nowNanos() - windowStartNanos >= SECOND_NANOS) {
+                    windowStartNanos = context.nowNanos();
                     forwardedBytes = 0;
                 }
                 // In an encrypted cluster, a member may also send from behind a NAT whose address is in no member list.
@@ -97,13 +97,13 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
                     forwardedBytes += (long) forward(message, context) * message.sizeBytes();
             }
             case Input.Tick<Message, Broadcast>() -> {
-                if (context.nowNanos() < outboxNanos) return;
+                if (context.nowNanos() < flushAtNanos) return;
                 outbox.forEach((to, messages) -> {
                     for (Message message : messages) effects.add(new Effect.Send<>(to, message));
                 });
                 outbox.clear();
-                outboxNanos = Long.MAX_VALUE;
-                nextPacketNanos = context.nowNanos() + PACKET_NANOS;
+                flushAtNanos = Long.MAX_VALUE;
+                nextPacketNanos = context.nowNanos() + BATCH_INTERVAL_NANOS;
             }
             default -> {}
         }
@@ -111,7 +111,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
 
     @Override
     public long nextDeadlineNanos() {
-        return outboxNanos;
+        return flushAtNanos;
     }
 
     private static long position(Address address) {
@@ -126,23 +126,23 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
         long length = message.length();
         if (length == 0) return 0;
         int copies = 0;
-        long partLength = Long.divideUnsigned(length, BRANCHES) + 1;
-        @Nullable Address[] first = new Address[BRANCHES];
-        long[] nearest = new long[BRANCHES];
+        long partLength = Long.divideUnsigned(length, FANOUT) + 1;
+        @Nullable Address[] children = new Address[FANOUT];
+        long[] nearest = new long[FANOUT];
         for (Address peer : context.snapshot().livePeers()) {
-            long ahead = position(peer) - start - 1;
-            if (Long.compareUnsigned(ahead, length) >= 0) continue;
-            int branch = (int) Long.divideUnsigned(ahead, partLength);
-            if (first[branch] != null && Long.compareUnsigned(ahead, nearest[branch]) >= 0) continue;
-            first[branch] = peer;
-            nearest[branch] = ahead;
+            long distance = position(peer) - start - 1;
+            if (Long.compareUnsigned(distance, length) >= 0) continue;
+            int branch = (int) Long.divideUnsigned(distance, partLength);
+            if (children[branch] != null && Long.compareUnsigned(distance, nearest[branch]) >= 0) continue;
+            children[branch] = peer;
+            nearest[branch] = distance;
         }
         long end = length;
-        for (int branch = BRANCHES - 1; branch >= 0; branch--) {
-            Address to = first[branch];
+        for (int branch = FANOUT - 1; branch >= 0; branch--) {
+            Address to = children[branch];
             if (to == null) continue;
             copies++;
-            if (outbox.isEmpty()) outboxNanos = Math.max(context.nowNanos(), nextPacketNanos);
+            if (outbox.isEmpty()) flushAtNanos = Math.max(context.nowNanos(), nextPacketNanos);
             outbox.computeIfAbsent(to, key -> new ArrayList<>())
                     .add(new Message(message.origin(), end - nearest[branch] - 1, message.number(), message.message()));
             end = nearest[branch];

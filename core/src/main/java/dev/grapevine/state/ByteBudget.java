@@ -2,7 +2,7 @@ package dev.grapevine.state;
 
 /** A token bucket that limits the bandwidth of state replication. One message may overdraw it. */
 final class ByteBudget {
-    private final long perSecond;
+    private final long bytesPerSecond;
     private final double capacity;
     private double tokens;
     private long refilledNanos;
@@ -10,9 +10,9 @@ final class ByteBudget {
     /**
      * Creates a bucket that holds one gossip interval's bytes, clamped to between a quarter of a second and a second.
      */
-    ByteBudget(long perSecond, long periodNanos) {
-        this.perSecond = perSecond;
-        capacity = Math.max(2048, perSecond * Math.clamp(periodNanos / 1e9, 0.25, 1));
+    ByteBudget(long bytesPerSecond, long periodNanos) {
+        this.bytesPerSecond = bytesPerSecond;
+        capacity = Math.max(2048, bytesPerSecond * Math.clamp(periodNanos / 1e9, 0.25, 1));
         tokens = capacity;
     }
 
@@ -23,7 +23,7 @@ final class ByteBudget {
 
     /** Returns the bytes that may be sent now; may be negative. */
     long available(long nowNanos) {
-        tokens = Math.min(capacity, tokens + (nowNanos - refilledNanos) * (double) perSecond / 1e9);
+        tokens = Math.min(capacity, tokens + (nowNanos - refilledNanos) * (double) bytesPerSecond / 1e9);
         refilledNanos = nowNanos;
         return (long) tokens;
     }
@@ -34,6 +34,6 @@ final class ByteBudget {
 
     /** Returns when {@link #available} will reach {@code bytes}, as of its last call. */
     long availableAtNanos(long bytes) {
-        return tokens >= bytes ? refilledNanos : refilledNanos + (long) ((bytes - tokens) * 1e9 / perSecond) + 1;
+        return tokens >= bytes ? refilledNanos : refilledNanos + (long) ((bytes - tokens) * 1e9 / bytesPerSecond) + 1;
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CounterState {
     /** Maximum magnitude of one increment. */
-    public static final long MAX_STEP = 1L << 40;
+    public static final long MAX_DELTA = 1L << 40;
 
     private static final int MAX_GENERATIONS = 3;
 
@@ -37,7 +37,10 @@ public final class CounterState {
         }
     }
 
-    /** One node's totals: one per recent generation, and one for all generations up to {@code foldedUpTo}. */
+    /**
+     * One node's totals: one per recent generation, and one combined total for all generations up to {@code
+     * foldedUpTo}.
+     */
     private static final class NodeTotals {
         long foldedUpTo;
         Sum folded = Sum.NONE;

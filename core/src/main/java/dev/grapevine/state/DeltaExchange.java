@@ -14,14 +14,14 @@ import java.util.Set;
 final class DeltaExchange {
     private static final int MAX_PENDING = 256;
     private static final long BULK_BYTES = 256 << 10;
-    private static final int MAX_BROADCAST_UPDATES = 64; // updates
-    private static final int BROADCAST_HEADER_BYTES = 40; // header of a broadcast
+    private static final int MAX_BROADCAST_UPDATES = 64;
+    private static final int BROADCAST_HEADER_BYTES = 40;
 
     private final StateReplica replica;
     private final StateStore store;
     private final LinkedHashMap<Address, PendingRequest> pending =
             new LinkedHashMap<>(); // peers waiting for our budget
-    private long incompleteNanos; // when the last truncated delta arrived, 0 for never
+    private long lastTruncatedDeltaNanos; // when the last truncated delta arrived, 0 for never
     private boolean overCapacity;
 
     /** A peer's pending request: the version that it has, by origin. After {@code untilNanos} it retries elsewhere. */
@@ -62,19 +62,19 @@ final class DeltaExchange {
         for (Map.Entry<Long, Long> request : requests.entrySet()) {
             OriginLog log = store.logs.get(request.getKey());
             long peerVersion = request.getValue();
-            if (log == null || log.clock <= peerVersion && !log.hasBeyond()) continue;
+            if (log == null || log.maxVersion <= peerVersion && !log.hasOutOfOrderUpdates()) continue;
             if (peerVersion < log.collected) { // tells the peer that it missed collected tombstones
                 replica.send(
                         to, new Delta(List.of(Segment.collectedNotice(log.origin, peerVersion, log.collected)), false));
                 return;
             }
-            backlog.add(new Backlog(log, Math.min(peerVersion, log.clock)));
+            backlog.add(new Backlog(log, Math.min(peerVersion, log.maxVersion)));
         }
         if (backlog.isEmpty()) return;
         DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes, false);
         boolean fits = packer.pack(backlog, Math.min(replica.budget.available(replica.nowNanos), BULK_BYTES));
-        boolean inOrder = packer.packed().size() > DeltaPacker.MAX_DATAGRAMS;
-        for (StateMessage delta : packer.packed()) replica.send(to, delta, inOrder);
+        boolean useTcp = packer.packed().size() > DeltaPacker.MAX_DATAGRAMS;
+        for (StateMessage delta : packer.packed()) replica.send(to, delta, useTcp);
         replica.flow.onExchange(replica.nowNanos, !fits);
     }
 
@@ -87,15 +87,15 @@ final class DeltaExchange {
     boolean broadcast() {
         List<Backlog> backlogs = new ArrayList<>(2);
         boolean isSmall = true;
-        for (Origin origin : List.of(replica.nodeState, replica.shared)) {
+        for (Origin origin : List.of(replica.nodeStateOrigin, replica.sharedOrigin)) {
             OriginLog log = store.logs.get(origin);
-            if (log == null || log.clock == log.broadcastUpTo) continue;
+            if (log == null || log.maxVersion == log.broadcastUpTo) continue;
             Backlog backlog = new Backlog(log, log.broadcastUpTo);
             isSmall &= backlog.pending() <= MAX_BROADCAST_UPDATES;
-            for (StateKey key : log.after(log.broadcastUpTo).values())
-                isSmall = isSmall && store.known(key).isSmall();
+            for (StateKey key : log.slotsAfter(log.broadcastUpTo).values())
+                isSmall = isSmall && store.getMerged(key).isSmall();
             backlogs.add(backlog);
-            log.broadcastUpTo = log.clock;
+            log.broadcastUpTo = log.maxVersion;
         }
         if (replica.members.livePeers().isEmpty()) return false;
         // When the budget is low, gossip is cheaper, because it skips overwritten values.
@@ -148,12 +148,12 @@ final class DeltaExchange {
         overCapacity = false;
         replica.charge(delta.relayedBytes());
         boolean advanced = false;
-        boolean missed = false;
-        Set<StateKey> earlier = new HashSet<>(); // only looked up
+        boolean missedTombstones = false;
+        Set<StateKey> keysInMessage = new HashSet<>(); // keys in earlier segments; never iterated
         for (Segment segment : delta.segments()) {
             Origin origin = segment.origin();
-            if (origin.equals(replica.nodeState) || origin.equals(replica.shared)) { // our own
-                replica.refuteIfForged(origin.hash(), segment.last());
+            if (origin.equals(replica.nodeStateOrigin) || origin.equals(replica.sharedOrigin)) { // about this node's own updates
+                replica.refuteIfForged(origin.hash(), segment.lastVersion());
                 continue;
             }
             if (!replica.members.accepts(origin)) {
@@ -161,27 +161,27 @@ final class DeltaExchange {
                 continue;
             }
             OriginLog log = store.logs.of(origin);
-            long before = log.term();
-            missed |= segment.collected() > log.complete;
-            store.apply(segment, earlier);
-            if (log.term() == before) continue;
+            long hashBefore = log.digest();
+            missedTombstones |= segment.collected() > log.complete;
+            store.apply(segment, keysInMessage);
+            if (log.digest() == hashBefore) continue;
             log.changedNanos = replica.nowNanos;
             replica.scuttlebutt.onUpdatesArrived(origin);
             advanced = true;
         }
-        if (missed) replica.reconciliation.start(from);
+        if (missedTombstones) replica.reconciliation.start(from);
         if (advanced) replica.onRemoteUpdate(delta.relayedBytes() > 0);
         if (!delta.more()) return;
-        incompleteNanos = replica.nowNanos;
+        lastTruncatedDeltaNanos = replica.nowNanos;
         replica.scuttlebutt.compareAll(from);
     }
 
     /** Returns whether the log may have a gap that ordinary gossip will not fill. */
     boolean isStuck(OriginLog log) {
         long timeoutNanos = 10 * replica.settings.intervalNanos();
-        // Much is still in flight. A full reconciliation now would transfer it twice.
-        if (incompleteNanos > 0 && replica.nowNanos - incompleteNanos <= timeoutNanos) return false;
+        // A large transfer is in progress. A full reconciliation now would send it twice.
+        if (lastTruncatedDeltaNanos > 0 && replica.nowNanos - lastTruncatedDeltaNanos <= timeoutNanos) return false;
         // While this origin's updates still arrive, they usually fill the gap.
-        return (log.mayHaveGap() || log.ended && log.hasBeyond()) && replica.nowNanos - log.changedNanos > timeoutNanos;
+        return (log.mayHaveGap() || log.ended && log.hasOutOfOrderUpdates()) && replica.nowNanos - log.changedNanos > timeoutNanos;
     }
 }

@@ -19,9 +19,9 @@ final class DeltaPacker {
     static final int MAX_DATAGRAMS = 8;
 
     private static final StateMessage PROTOTYPE = new StateMessage.Delta(List.of(), false);
-    private static final int MAX_COUNTED = 1024;
+    private static final int MAX_BACKLOG_COUNT = 1024;
     private static final int BULK_BYTES = 64 << 10;
-    private static final int TRAILER_BYTES = 32; // trailer of a segment and a message
+    private static final int TRAILER_BYTES = 32; // reserved for the trailers of a segment and a message
 
     private final StateStore store;
     private final int datagramBytes;
@@ -40,7 +40,7 @@ final class DeltaPacker {
 
         private static int pending(OriginLog log, long from) {
             int count = 0;
-            for (var slots = log.after(from).keySet().iterator(); slots.hasNext() && count < MAX_COUNTED; count++)
+            for (var slots = log.slotsAfter(from).keySet().iterator(); slots.hasNext() && count < MAX_BACKLOG_COUNT; count++)
                 slots.next();
             return count;
         }
@@ -66,10 +66,10 @@ final class DeltaPacker {
      * @return whether everything fit
      */
     boolean pack(List<Backlog> backlog, long budgetBytes) {
-        List<Backlog> deepest = new ArrayList<>(backlog);
-        deepest.sort(Comparator.comparingInt(next -> -next.pending()));
+        List<Backlog> deepestFirst = new ArrayList<>(backlog);
+        deepestFirst.sort(Comparator.comparingInt(next -> -next.pending()));
         remainingBytes = budgetBytes;
-        for (Backlog next : deepest) {
+        for (Backlog next : deepestFirst) {
             if (pack(next)) continue;
             flush(true);
             return false;
@@ -97,14 +97,14 @@ final class DeltaPacker {
     private boolean pack(Backlog backlog) {
         OriginLog log = backlog.log;
         long from = backlog.from;
-        long before = from;
-        int itemsUpToClock = 0; // items up to the clock
+        long previousVersion = from;
+        int itemsUpToClock = 0;
         begin(log, from);
-        for (Map.Entry<Long, StateKey> slot : log.after(from).entrySet()) {
+        for (Map.Entry<Long, StateKey> slot : log.slotsAfter(from).entrySet()) {
             long version = slot.getKey();
             int start = out.position();
             int origins = out.internedCount();
-            Entry entry = put(log.origin, slot.getValue(), version, before);
+            Entry entry = put(log.origin, slot.getValue(), version, previousVersion);
             if (out.position() - start > remainingBytes && !(isEmpty && packed.isEmpty())) {
                 out.truncate(start, origins);
                 end(log, from, version - 1, itemsUpToClock);
@@ -115,7 +115,7 @@ final class DeltaPacker {
                 out.truncate(start, origins);
                 end(log, from, version - 1, itemsUpToClock);
                 flush(false);
-                from = Math.min(log.clock, version - 1);
+                from = Math.min(log.maxVersion, version - 1);
                 itemsUpToClock = 0;
                 begin(log, from);
                 start = out.position();
@@ -123,30 +123,30 @@ final class DeltaPacker {
             }
             remainingBytes -= out.position() - start;
             if (entry.context().size() > 1) sent.add(slot.getValue());
-            if (version <= log.clock) itemsUpToClock++;
+            if (version <= log.maxVersion) itemsUpToClock++;
             isEmpty = false;
-            before = version;
+            previousVersion = version;
         }
         end(log, from, Long.MAX_VALUE, itemsUpToClock);
         return true;
     }
 
-    private Entry put(Origin origin, StateKey key, long version, long before) {
-        Entry entry = store.known(key);
-        new Segment.Item(version, key, sent.contains(key) ? null : entry).visitFields(out, origin, before);
+    private Entry put(Origin origin, StateKey key, long version, long previousVersion) {
+        Entry entry = store.getMerged(key);
+        new Segment.Item(version, key, sent.contains(key) ? null : entry).visitFields(out, origin, previousVersion);
         return entry;
     }
 
     /**
-     * Ends a segment; {@code last} is the last version before the truncation, or {@link Long#MAX_VALUE} if there is
-     * none.
+     * Ends a segment. {@code last} is the last version before the truncation, or {@link Long#MAX_VALUE} if it was not
+     * truncated.
      */
     private void end(OriginLog log, long from, long last, int itemsUpToClock) {
-        long to = Math.max(from, Math.min(last, log.clock));
-        long need = log.complete >= to && to >= log.need ? 0 : log.need;
-        // A version without a slot was overwritten by a later one, which may lie anywhere after the truncation.
-        if (last != Long.MAX_VALUE && itemsUpToClock < to - from) need = Math.max(need, log.last());
-        Segment.end(out, to - from, need > to ? need : 0, log.collected);
+        long to = Math.max(from, Math.min(last, log.maxVersion));
+        long requiredVersion = log.complete >= to && to >= log.requiredVersion ? 0 : log.requiredVersion;
+        // A version that is not in the log was overwritten by a later one, which may lie anywhere after the truncation.
+        if (last != Long.MAX_VALUE && itemsUpToClock < to - from) requiredVersion = Math.max(requiredVersion, log.lastVersion());
+        Segment.end(out, to - from, requiredVersion > to ? requiredVersion : 0, log.collected);
     }
 
     private void flush(boolean more) {

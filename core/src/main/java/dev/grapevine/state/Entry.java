@@ -23,8 +23,8 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     static final Entry ABSENT = new Entry(VersionVector.EMPTY, List.of());
 
     /**
-     * The updates that a node has completed. If it completed a sibling's update but lacks the sibling, that value was
-     * overwritten.
+     * Tests whether a node has completed an update. If it completed a sibling's update but lacks the sibling, that
+     * value was overwritten.
      */
     @FunctionalInterface
     interface Seen {
@@ -99,13 +99,13 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return true;
     }
 
-    /** Returns a copy with missing bytes filled in from {@code known}. */
-    Entry filled(Function<ContentId, @Nullable Value> known) {
+    /** Returns a copy in which the missing bytes of large values are filled in from {@code lookup}. */
+    Entry withLoadedValues(Function<ContentId, @Nullable Value> lookup) {
         if (isComplete()) return this;
         List<Sibling> filled = new ArrayList<>(siblings);
         filled.replaceAll(sibling -> {
             ContentId id = sibling.value().isPresent() ? null : sibling.value().id();
-            Value value = id == null ? null : known.apply(id);
+            Value value = id == null ? null : lookup.apply(id);
             return value == null
                     ? sibling
                     : new Sibling(sibling.origin(), sibling.version(), sibling.timestamp(), value);
@@ -148,13 +148,13 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return new Entry(context.join(seen).with(origin, version), List.copyOf(remaining));
     }
 
-    /** Returns a copy in which the newest value of {@code before} has the given origin and version. */
-    Entry renumbered(Origin before, Origin origin, long version) {
+    /** Returns a copy in which the newest value of {@code oldOrigin} has the given origin and version. */
+    Entry renumbered(Origin oldOrigin, Origin origin, long version) {
         List<Sibling> renumbered = new ArrayList<>(siblings.size());
         for (Sibling sibling : siblings)
             insert(
                     renumbered,
-                    sibling.origin().equals(before) && sibling.version() == context.get(before)
+                    sibling.origin().equals(oldOrigin) && sibling.version() == context.get(oldOrigin)
                             ? new Sibling(origin, version, sibling.timestamp(), sibling.value())
                             : sibling);
         return new Entry(context.with(origin, version), List.copyOf(renumbered));
@@ -184,22 +184,22 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     }
 
     /**
-     * Returns a copy without the siblings that another store had seen and dropped; {@code cut} is what that store had
-     * completed.
+     * Returns a copy without the siblings that a remote store had seen and overwritten. {@code remoteCompleted} holds
+     * the versions that it had completed.
      */
-    Entry without(Entry remote, VersionVector cut) {
+    Entry withoutOverwritten(Entry remote, VersionVector remoteCompleted) {
         List<Sibling> remaining = new ArrayList<>(siblings.size());
         for (Sibling sibling : siblings)
-            if (remote.has(sibling) || !sibling.isCoveredBy(cut) && !sibling.isCoveredBy(remote.context))
+            if (remote.has(sibling) || !sibling.isCoveredBy(remoteCompleted) && !sibling.isCoveredBy(remote.context))
                 remaining.add(sibling);
         return remaining.size() == siblings.size() ? this : new Entry(context, List.copyOf(remaining));
     }
 
     /**
-     * Returns whether this merged entry lacks a value of one side that the other side's version vector does not cover.
+     * Returns whether the merge dropped a sibling of one input that the other input's version vector does not cover.
      * Neither vector then records the write that replaced it.
      */
-    boolean hasUnexplainedLoss(Entry first, Entry other) {
+    boolean droppedUncoveredSibling(Entry first, Entry other) {
         return lacksSiblingOf(first, other) || lacksSiblingOf(other, first);
     }
 
@@ -214,9 +214,9 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     }
 
     private static void insert(List<Sibling> into, Sibling inserted) {
-        int at = into.size();
-        while (at > 0 && into.get(at - 1).compareTo(inserted) > 0) at--;
-        into.add(at, inserted);
+        int index = into.size();
+        while (index > 0 && into.get(index - 1).compareTo(inserted) > 0) index--;
+        into.add(index, inserted);
     }
 
     /** Returns a hash of the key and its visible values; 0 for a tombstone. */

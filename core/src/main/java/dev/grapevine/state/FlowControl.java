@@ -7,25 +7,25 @@ package dev.grapevine.state;
  * Unlike in the paper, nodes in sync exchange nothing, so idle intervals raise the rate too.
  */
 final class FlowControl {
-    private static final int STREAK = 3;
+    private static final int ADJUST_AFTER_EXCHANGES = 3;
     private static final int CONGESTION_HOLD = 20;
     private static final int IDLE_DELAY_INTERVALS = 10; // peers that are behind may be silent for a few intervals
-    private static final double DECREASE = 0.75;
-    private static final double STEP = 0.2 / 100; // the paper's 0.2 at its largest rate of 100
+    private static final double DECREASE_FACTOR = 0.75;
+    private static final double INCREASE_STEP = 0.2 / 100; // the paper's 0.2 at its largest rate of 100
 
     private final double maxRate;
     private final long periodNanos;
-    private double allowed;
+    private double allowedRate;
     private double demand;
     private double tokens;
     private long refilledNanos;
     private long writesSinceNanos;
     private long idleFromNanos; // when the next idle interval begins
     private int writes;
-    private int overflows;
-    private int fits;
+    private int consecutiveOverflows;
+    private int consecutiveFits;
     private boolean isOverflowing; // no exchange has fit and no interval was idle since the last decrease
-    private int congested; // fitting exchanges or idle intervals left before the rate may exceed the demand
+    private int congestionCountdown; // exchanges within budget, or idle intervals, left before the rate may exceed the demand
 
     /**
      * Creates the limiter.
@@ -36,16 +36,16 @@ final class FlowControl {
     FlowControl(double maxRate, long periodNanos) {
         this.maxRate = maxRate;
         this.periodNanos = periodNanos;
-        allowed = maxRate;
+        allowedRate = maxRate;
         tokens = burst();
     }
 
     private double burst() {
-        return Math.max(1, allowed / 10);
+        return Math.max(1, allowedRate / 10);
     }
 
-    double allowed() {
-        return allowed;
+    double allowedRate() {
+        return allowedRate;
     }
 
     double demand() {
@@ -67,7 +67,7 @@ final class FlowControl {
 
     /** Takes a token for one write if one is available. */
     boolean tryAcquire(long nowNanos) {
-        tokens = Math.min(burst(), tokens + (nowNanos - refilledNanos) * allowed / 1e9);
+        tokens = Math.min(burst(), tokens + (nowNanos - refilledNanos) * allowedRate / 1e9);
         refilledNanos = nowNanos;
         if (tokens < 1) return false;
         tokens--;
@@ -77,29 +77,29 @@ final class FlowControl {
     /**
      * Returns when to retry after {@link #tryAcquire} failed. That is within one interval, because the rate may rise.
      */
-    long nextNanos() {
-        return refilledNanos + Math.min(periodNanos, (long) Math.ceil((1 - tokens) * 1e9 / allowed) + 1);
+    long nextRetryNanos() {
+        return refilledNanos + Math.min(periodNanos, (long) Math.ceil((1 - tokens) * 1e9 / allowedRate) + 1);
     }
 
     /** Splits the combined rate with a peer and returns the peer's new rate. */
     double shareWith(double peerAllowed, double peerDemand) {
-        double sum = allowed + peerAllowed;
+        double sum = allowedRate + peerAllowed;
         double localRate;
         double mean = sum / 2;
         if (demand >= mean && peerDemand >= mean) localRate = mean;
         else if (demand + peerDemand <= sum) localRate = demand + (sum - demand - peerDemand) / 2;
         else localRate = demand < mean ? demand : sum - peerDemand;
         setRate(localRate);
-        return sum - allowed;
+        return sum - allowedRate;
     }
 
     /** Sets this node's rate, within its limits. */
     void setRate(double rate) {
         // While exchanges overflow, a rate above the demand would hide that the demand must fall.
-        double limit = congested > 0 ? Math.max(demand, Math.min(1, maxRate)) : maxRate;
-        // Idle peers have rate to give away, but this node could not send the updates.
-        if (isOverflowing) limit = Math.min(limit, allowed);
-        allowed = Math.clamp(rate, Math.min(0.1, maxRate), Math.min(maxRate, limit));
+        double limit = congestionCountdown > 0 ? Math.max(demand, Math.min(1, maxRate)) : maxRate;
+        // Idle peers may offer a higher rate, but this node could not send that many updates.
+        if (isOverflowing) limit = Math.min(limit, allowedRate);
+        allowedRate = Math.clamp(rate, Math.min(0.1, maxRate), Math.min(maxRate, limit));
     }
 
     /**
@@ -112,26 +112,26 @@ final class FlowControl {
         if (periods <= 0) return;
         idleFromNanos += periods * periodNanos;
         isOverflowing = false;
-        congested = (int) Math.max(0, congested - periods);
-        setRate((allowed + maxRate * STEP) / StrictMath.pow(DECREASE, (double) periods));
+        congestionCountdown = (int) Math.max(0, congestionCountdown - periods);
+        setRate((allowedRate + maxRate * INCREASE_STEP) / StrictMath.pow(DECREASE_FACTOR, (double) periods));
     }
 
     /** Records an exchange; {@code overflow} if the budget truncated it. */
     void onExchange(long nowNanos, boolean overflow) {
         if (overflow) idleFromNanos = nowNanos + IDLE_DELAY_INTERVALS * periodNanos;
         else isOverflowing = false;
-        overflows = overflow ? overflows + 1 : 0;
-        fits = overflow ? 0 : fits + 1;
-        if (congested > 0 && !overflow) congested--;
-        if (overflows >= STREAK) {
-            congested = CONGESTION_HOLD;
+        consecutiveOverflows = overflow ? consecutiveOverflows + 1 : 0;
+        consecutiveFits = overflow ? 0 : consecutiveFits + 1;
+        if (congestionCountdown > 0 && !overflow) congestionCountdown--;
+        if (consecutiveOverflows >= ADJUST_AFTER_EXCHANGES) {
+            congestionCountdown = CONGESTION_HOLD;
             isOverflowing = true;
-            setRate(Math.min(allowed, Math.max(demand, 0.1)) * DECREASE);
-            overflows = 0;
+            setRate(Math.min(allowedRate, Math.max(demand, 0.1)) * DECREASE_FACTOR);
+            consecutiveOverflows = 0;
         }
-        if (fits >= STREAK) {
-            setRate(allowed + maxRate * STEP);
-            fits = 0;
+        if (consecutiveFits >= ADJUST_AFTER_EXCHANGES) {
+            setRate(allowedRate + maxRate * INCREASE_STEP);
+            consecutiveFits = 0;
         }
     }
 }

@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class FullReconciliation {
     private static final int CHUNK_BYTES = 128 << 10; // the timeout must allow for two of the largest messages
     private static final int BATCH_BYTES = 32 << 10;
-    private static final int MAX_CHANGED = 4096; // keys that may change on either side during a session
+    private static final int MAX_CHANGED_KEYS = 4096; // keys that may change on either side during a session
     private static final int MAX_RESPONDER_SESSIONS = 64;
-    private static final int MAX_BACKOFF = 6;
+    private static final int MAX_BACKOFF_SHIFT = 6;
     private static final int INDEX_BATCH = 2_000;
     private static final long INDEX_INTERVAL_NANOS = 1_000_000;
 
@@ -44,12 +44,12 @@ final class FullReconciliation {
         final Address peer;
         final Map<StateKey, Entry> received = new LinkedHashMap<>(); // from the peer; ABSENT where it has none
         final Set<StateKey> localOnly = new LinkedHashSet<>();
-        final TreeSet<StateKey> changed = new TreeSet<>(); // keys changed here, but not by the peer
+        final TreeSet<StateKey> changed = new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
         int exchange;
         long deadlineNanos = Long.MAX_VALUE; // set once the differences are known
 
         @Nullable
-        VersionVector seen; // the peer's completed versions at the first request
+        VersionVector peerCompleted; // the peer's completed versions at the first request
 
         InitiatorSession(Address peer) {
             this.peer = peer;
@@ -59,14 +59,14 @@ final class FullReconciliation {
     private static final class ResponderSession {
         final long sinceNanos;
         final LinkedHashSet<StateKey> queue = new LinkedHashSet<>();
-        final Set<StateKey> changed = new TreeSet<>(); // before the first request
+        final Set<StateKey> changed = new TreeSet<>(); // keys that changed before the first request
         final Set<Long> referenced = new HashSet<>(); // origins that the peer listed
         int sentCount;
-        long[] lacking = {}; // ids that the peer listed
+        long[] missingIds = {}; // ids that the peer listed and this node lacks
         boolean responsePending;
 
         @Nullable
-        VersionVector seen; // at the first request
+        VersionVector completed; // completed versions at the first request
 
         ResponderSession(long nowNanos) {
             sinceNanos = nowNanos;
@@ -79,12 +79,12 @@ final class FullReconciliation {
     private final StateStore store;
     private final long timeoutNanos;
     private final IdMap<StateKey> ids = new IdMap<>();
-    private @Nullable StateKey unindexed; // restored entries from this key on are not indexed yet
-    private long indexNanos; // when to index the next batch
+    private @Nullable StateKey firstUnindexedKey; // restored entries from this key on are not indexed yet
+    private long nextIndexNanos; // when to index the next batch
     private final Reconciler reconciler;
-    private final LinkedHashMap<SessionKey, ResponderSession> responding = new LinkedHashMap<>(); // oldest first
-    private @Nullable InitiatorSession initiated;
-    private boolean isMerging; // entries from the peer
+    private final LinkedHashMap<SessionKey, ResponderSession> responderSessions = new LinkedHashMap<>(); // oldest first
+    private @Nullable InitiatorSession initiatorSession;
+    private boolean isMerging; // true while merging the peer's entries
     private long notBeforeNanos = Long.MIN_VALUE;
     private int backoffShift;
 
@@ -102,29 +102,29 @@ final class FullReconciliation {
      * them.
      */
     void onRestored() {
-        store.pending.forEach((key, known) -> ids.put(known.id(key), key));
-        unindexed = store.entries().isEmpty() ? null : store.entries().firstKey();
-        indexNanos = replica.nowNanos + INDEX_INTERVAL_NANOS;
+        store.pending.forEach((key, entry) -> ids.put(entry.id(key), key));
+        firstUnindexedKey = store.entries().isEmpty() ? null : store.entries().firstKey();
+        nextIndexNanos = replica.nowNanos + INDEX_INTERVAL_NANOS;
     }
 
     private void index(int limit) {
         int remaining = limit;
-        for (StateKey key = unindexed; key != null; key = store.entries().higherKey(key)) {
-            unindexed = key;
+        for (StateKey key = firstUnindexedKey; key != null; key = store.entries().higherKey(key)) {
+            firstUnindexedKey = key;
             if (remaining-- == 0) return;
-            Entry known = store.known(key);
-            if (!known.equals(Entry.ABSENT)) ids.put(known.id(key), key);
+            Entry entry = store.getMerged(key);
+            if (!entry.equals(Entry.ABSENT)) ids.put(entry.id(key), key);
         }
-        unindexed = null;
+        firstUnindexedKey = null;
     }
 
     /** Updates the ids and the running sessions after an entry changed. */
     void onReplaced(StateKey key, Entry before, Entry after) {
         if (!before.equals(Entry.ABSENT)) ids.remove(before.id(key));
         if (!after.equals(Entry.ABSENT)) ids.put(after.id(key), key);
-        if (initiated != null && !isMerging) initiated.changed.add(key);
-        for (ResponderSession session : responding.values())
-            if (session.seen == null && session.changed.size() <= MAX_CHANGED) session.changed.add(key);
+        if (initiatorSession != null && !isMerging) initiatorSession.changed.add(key);
+        for (ResponderSession session : responderSessions.values())
+            if (session.completed == null && session.changed.size() <= MAX_CHANGED_KEYS) session.changed.add(key);
     }
 
     // ---- initiator ----
@@ -136,28 +136,28 @@ final class FullReconciliation {
 
     /** Starts a session with this peer, unless one is running or the backoff has not elapsed. */
     void start(Address peer) {
-        if (initiated != null || replica.nowNanos < notBeforeNanos || replica.budget.available(replica.nowNanos) <= 0)
+        if (initiatorSession != null || replica.nowNanos < notBeforeNanos || replica.budget.available(replica.nowNanos) <= 0)
             return;
         index(Integer.MAX_VALUE);
-        initiated = new InitiatorSession(peer);
+        initiatorSession = new InitiatorSession(peer);
 
         perform(reconciler.start(peer, replica.nowNanos));
     }
 
     boolean isPullingFrom(Address peer) {
-        return initiated != null && initiated.peer.equals(peer);
+        return initiatorSession != null && initiatorSession.peer.equals(peer);
     }
 
     private void endSession(boolean failed) {
-        initiated = null;
-        backoffShift = failed ? Math.min(backoffShift + 1, MAX_BACKOFF) : 0;
+        initiatorSession = null;
+        backoffShift = failed ? Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT) : 0;
         long periods = (1L << backoffShift) + replica.random.nextInt(1 << backoffShift);
         notBeforeNanos = replica.nowNanos + periods * replica.settings.intervalNanos();
     }
 
     /** Requests the entries once the differences are known. */
     private void onDifferences(InitiatorSession session, Effect.Ended ended) {
-        if (ended.method() == Method.NONE || session.changed.size() > MAX_CHANGED) {
+        if (ended.method() == Method.NONE || session.changed.size() > MAX_CHANGED_KEYS) {
             endSession(true);
             return;
         }
@@ -165,7 +165,7 @@ final class FullReconciliation {
         session.localOnly.addAll(keys(ended.localOnly()));
         boolean allOthers = ended.method() == Method.FEW;
         long[] requestedIds = allOthers ? ids.toArray() : ended.remoteOnly();
-        request(session, allOthers, requestedIds, List.copyOf(session.changed)); // the comparison is stale for these
+        request(session, allOthers, requestedIds, List.copyOf(session.changed)); // keys that changed after the comparison began
     }
 
     private void request(InitiatorSession session, boolean allOthers, long[] requestedIds, List<StateKey> keys) {
@@ -174,8 +174,8 @@ final class FullReconciliation {
         // The peer may have archived origins that only differing entries reference. Ask for its progress on them.
         VersionVector combined = VersionVector.EMPTY;
         for (StateKey key : session.localOnly)
-            combined = combined.join(store.known(key).context());
-        for (StateKey key : keys) combined = combined.join(store.known(key).context());
+            combined = combined.join(store.getMerged(key).context());
+        for (StateKey key : keys) combined = combined.join(store.getMerged(key).context());
         VersionVector differing = combined;
         long[] referenced = store.logs.all().stream()
                 .filter(log -> log.origin.shared() && log.isActive() && (allOthers || differing.get(log.origin) > 0))
@@ -185,7 +185,7 @@ final class FullReconciliation {
     }
 
     void onMessage(Address from, Entries entries) {
-        InitiatorSession session = initiated;
+        InitiatorSession session = initiatorSession;
         if (session == null || !session.peer.equals(from) || session.exchange != entries.exchange()) return;
         session.deadlineNanos = replica.nowNanos + timeoutNanos;
         isMerging = true;
@@ -205,47 +205,47 @@ final class FullReconciliation {
     }
 
     private boolean isOwnNodeState(StateKey key) {
-        return key.owner().equals(replica.nodeState.node());
+        return key.owner().equals(replica.nodeStateOrigin.node());
     }
 
     void onMessage(Address from, Finished finished) {
-        InitiatorSession session = initiated;
+        InitiatorSession session = initiatorSession;
         if (session == null || !session.peer.equals(from) || session.exchange != finished.exchange()) return;
         if (session.received.size() != finished.sentCount()) return; // a batch was lost with its stream
-        if (session.changed.size() > MAX_CHANGED) {
+        if (session.changed.size() > MAX_CHANGED_KEYS) {
             endSession(true);
             return;
         }
-        VersionVector seen = session.seen == null ? finished.seen() : session.seen;
-        session.seen = seen;
-        session.localOnly.addAll(keys(finished.lacking()));
-        List<StateKey> arrivedMeanwhile = arrivedMeanwhile(session, seen);
+        VersionVector peerCompleted = session.peerCompleted == null ? finished.completed() : session.peerCompleted;
+        session.peerCompleted = peerCompleted;
+        session.localOnly.addAll(keys(finished.missingIds()));
+        List<StateKey> arrivedMeanwhile = arrivedMeanwhile(session, peerCompleted);
         if (!arrivedMeanwhile.isEmpty()) request(session, false, new long[0], arrivedMeanwhile);
-        else conclude(session, seen, finished);
+        else finishSession(session, peerCompleted, finished);
     }
 
     // Returns the keys that arrived from others meanwhile, with updates that the peer had seen and may have
     // overwritten.
-    private List<StateKey> arrivedMeanwhile(InitiatorSession session, VersionVector seen) {
+    private List<StateKey> arrivedMeanwhile(InitiatorSession session, VersionVector peerCompleted) {
         return session.changed.stream()
                 .filter(key -> !session.received.containsKey(key) && !session.localOnly.contains(key))
-                .filter(key -> store.known(key).siblings().stream().anyMatch(sibling -> sibling.isCoveredBy(seen)))
+                .filter(key -> store.getMerged(key).siblings().stream().anyMatch(sibling -> sibling.isCoveredBy(peerCompleted)))
                 .toList();
     }
 
-    private void conclude(InitiatorSession session, VersionVector seen, Finished finished) {
+    private void finishSession(InitiatorSession session, VersionVector peerCompleted, Finished finished) {
         session.received.forEach((key, remote) -> {
             if (remote.equals(Entry.ABSENT) ? !isOwnNodeState(key) : isAccepted(key, remote))
-                store.reset(key, remote, seen);
+                store.reconcile(key, remote, peerCompleted);
         });
         for (StateKey key : session.localOnly)
-            if (!session.received.containsKey(key) && !isOwnNodeState(key)) store.reset(key, Entry.ABSENT, seen);
+            if (!session.received.containsKey(key) && !isOwnNodeState(key)) store.reconcile(key, Entry.ABSENT, peerCompleted);
         boolean hadGap = mayHaveGap();
-        // Except for origins whose entries were ignored, and our own.
-        store.finishReset(
-                seen.filter(origin -> replica.members.accepts(origin)
-                        && !origin.equals(replica.nodeState)
-                        && !origin.equals(replica.shared)),
+        // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
+        store.finishReconciliation(
+                peerCompleted.filter(origin -> replica.members.accepts(origin)
+                        && !origin.equals(replica.nodeStateOrigin)
+                        && !origin.equals(replica.sharedOrigin)),
                 finished.collected());
         store.logs.adoptAges(finished.ages(), replica.nowNanos);
         endSession(hadGap && mayHaveGap());
@@ -260,22 +260,22 @@ final class FullReconciliation {
     // ---- responder ----
 
     private void onSessionStarted(Address peer, int exchange) {
-        responding
+        responderSessions
                 .values()
                 .removeIf(session ->
                         replica.nowNanos - session.sinceNanos > 8 * timeoutNanos && !session.responsePending);
         SessionKey sessionKey = new SessionKey(peer, exchange);
-        ResponderSession before = responding.get(sessionKey);
+        ResponderSession before = responderSessions.get(sessionKey);
         // The message may be a duplicate. The peer may use either response, so track changes since the first.
-        if (before != null && before.seen == null) return;
-        responding.remove(sessionKey);
-        while (responding.size() >= MAX_RESPONDER_SESSIONS) responding.pollFirstEntry();
-        responding.put(sessionKey, new ResponderSession(replica.nowNanos));
+        if (before != null && before.completed == null) return;
+        responderSessions.remove(sessionKey);
+        while (responderSessions.size() >= MAX_RESPONDER_SESSIONS) responderSessions.pollFirstEntry();
+        responderSessions.put(sessionKey, new ResponderSession(replica.nowNanos));
     }
 
     void onMessage(Address from, Fetch fetch) {
-        ResponderSession session = responding.get(new SessionKey(from, fetch.exchange()));
-        if (session == null || session.changed.size() > MAX_CHANGED) return; // the peer retries later
+        ResponderSession session = responderSessions.get(new SessionKey(from, fetch.exchange()));
+        if (session == null || session.changed.size() > MAX_CHANGED_KEYS) return; // the peer retries later
         for (long origin : fetch.referenced()) session.referenced.add(origin);
         store.logs.archiveRetired(replica.nowNanos);
         Set<Long> referenced = session.referenced;
@@ -284,23 +284,23 @@ final class FullReconciliation {
             referenced = new HashSet<>();
             for (OriginLog log : store.logs.allIncludingArchived()) referenced.add(log.origin.hash());
         }
-        if (session.seen == null) session.seen = store.logs.vector(referenced, log -> log.complete);
+        if (session.completed == null) session.completed = store.logs.vector(referenced, log -> log.complete);
         session.queue.addAll(session.changed);
         session.changed.clear();
         session.queue.addAll(keys(fetch.allOthers() ? ids.localOnly(fetch.ids()) : fetch.ids()));
         session.queue.addAll(fetch.keys());
-        if (fetch.allOthers()) session.lacking = ids.remoteOnly(fetch.ids());
+        if (fetch.allOthers()) session.missingIds = ids.remoteOnly(fetch.ids());
         session.responsePending = true;
     }
 
     /** Sends as much as the budget allows now. */
     private void respond() {
-        for (Map.Entry<SessionKey, ResponderSession> entry : responding.entrySet()) {
+        for (Map.Entry<SessionKey, ResponderSession> entry : responderSessions.entrySet()) {
             Address peer = entry.getKey().peer();
             int exchange = entry.getKey().exchange();
             ResponderSession session = entry.getValue();
-            VersionVector seen = session.seen;
-            while (seen != null && session.responsePending) {
+            VersionVector completed = session.completed;
+            while (completed != null && session.responsePending) {
                 if (replica.deltas.hasPending() || replica.budget.available(replica.nowNanos) <= 0) {
                     replica.scheduleServe();
                     return;
@@ -313,7 +313,7 @@ final class FullReconciliation {
                 VersionVector collected = store.logs.vector(session.referenced, log -> log.collected);
                 VersionVector ages = store.logs.ages(replica.nowNanos);
                 replica.send(
-                        peer, new Finished(exchange, session.sentCount, session.lacking, seen, collected, ages), true);
+                        peer, new Finished(exchange, session.sentCount, session.missingIds, completed, collected, ages), true);
             }
         }
     }
@@ -322,7 +322,7 @@ final class FullReconciliation {
         List<KeyedEntry> items = new ArrayList<>();
         for (int bytes = 0; bytes < BATCH_BYTES && !session.queue.isEmpty(); ) {
             StateKey key = session.queue.removeFirst();
-            Entry entry = store.known(key);
+            Entry entry = store.getMerged(key);
             items.add(new KeyedEntry(key, entry));
             bytes += 40 + key.name().length() + 20 * entry.context().size();
             for (Sibling sibling : entry.siblings())
@@ -332,7 +332,7 @@ final class FullReconciliation {
         return items;
     }
 
-    // ---- both ----
+    // ---- both roles ----
 
     void onMessage(Address from, ReconcileMessage message) {
         index(Integer.MAX_VALUE);
@@ -341,19 +341,19 @@ final class FullReconciliation {
     }
 
     long nextDeadlineNanos() {
-        if (unindexed != null) return indexNanos;
-        return Math.min(reconciler.nextDeadlineNanos(), initiated == null ? Long.MAX_VALUE : initiated.deadlineNanos);
+        if (firstUnindexedKey != null) return nextIndexNanos;
+        return Math.min(reconciler.nextDeadlineNanos(), initiatorSession == null ? Long.MAX_VALUE : initiatorSession.deadlineNanos);
     }
 
     void tick() {
-        if (unindexed != null && replica.nowNanos >= indexNanos) {
+        if (firstUnindexedKey != null && replica.nowNanos >= nextIndexNanos) {
             index(INDEX_BATCH);
             store.visible.hash(INDEX_BATCH);
             for (OriginLog log : store.logs.all()) log.index(INDEX_BATCH);
-            indexNanos = replica.nowNanos + INDEX_INTERVAL_NANOS;
+            nextIndexNanos = replica.nowNanos + INDEX_INTERVAL_NANOS;
         }
         perform(reconciler.tick(replica.nowNanos));
-        InitiatorSession session = initiated;
+        InitiatorSession session = initiatorSession;
         // If entries arrived, less will differ next time.
         if (session != null && replica.nowNanos >= session.deadlineNanos) endSession(session.received.isEmpty());
         respond();
@@ -365,7 +365,7 @@ final class FullReconciliation {
                 case Effect.Send(Address to, ReconcileMessage message) -> replica.send(to, new Comparison(message));
                 case Effect.Started(Address peer, int exchange) -> onSessionStarted(peer, exchange);
                 case Effect.Ended ended -> {
-                    if (initiated != null) onDifferences(initiated, ended);
+                    if (initiatorSession != null) onDifferences(initiatorSession, ended);
                 }
             }
         }

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Fetches and serves the bytes of large values. Deltas have priority in the byte budget; large values get the rest. */
 final class LargeValueFetcher implements ContentTransfer.Owner {
-    private static final int LOST_INTERVALS = 100; // without a byte from any peer before a value may be declared lost
+    private static final int LOST_AFTER_INTERVALS = 100; // gossip intervals without a chunk from any peer before a value may be declared lost
 
     private final StateReplica replica;
     private final ContentTransfer transfers;
     private final Map<ContentId, Missing> missing = new LinkedHashMap<>();
 
-    /** A missing value; {@code lacking} are the peers that have reported since then that they lack it. */
-    private record Missing(long sinceNanos, Set<Address> lacking) {
+    /** A missing value. {@code peersWithout} have reported since {@code sinceNanos} that they do not have it. */
+    private record Missing(long sinceNanos, Set<Address> peersWithout) {
         Missing(long nowNanos) {
             this(nowNanos, new HashSet<>());
         }
@@ -84,16 +84,16 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
 
     // Returns whether a value is lost. Never true while a member is unreachable, because it may have the bytes.
     private boolean isLost(ContentId id, Missing value) {
-        if (replica.nowNanos - value.sinceNanos < LOST_INTERVALS * replica.settings.intervalNanos()) return false;
+        if (replica.nowNanos - value.sinceNanos < LOST_AFTER_INTERVALS * replica.settings.intervalNanos()) return false;
         if (!replica.members.allLive()) return false;
-        if (!value.lacking.containsAll(replica.members.livePeers())) return false;
-        for (StateKey key : waitingFor(id))
-            for (Sibling sibling : replica.store.known(key).siblings())
+        if (!value.peersWithout.containsAll(replica.members.livePeers())) return false;
+        for (StateKey key : keysWaitingFor(id))
+            for (Sibling sibling : replica.store.getMerged(key).siblings())
                 if (id.equals(sibling.value().id()) && !replica.members.hasEnded(sibling.origin())) return false;
         return true;
     }
 
-    private List<StateKey> waitingFor(ContentId id) {
+    private List<StateKey> keysWaitingFor(ContentId id) {
         List<StateKey> keys = new ArrayList<>();
         replica.store.pending.forEach((key, entry) -> {
             if (entry.siblings().stream()
@@ -104,11 +104,11 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
 
     /** Deletes a lost value from the shared entries. Node state expires with its owner instead. */
     private void deleteLost(ContentId id) {
-        for (StateKey key : waitingFor(id)) {
+        for (StateKey key : keysWaitingFor(id)) {
             if (!key.isShared()) continue;
-            long version = replica.store.deleteLost(replica.shared, key);
-            replica.publish(new StateEvent.ValueLost(new LocalWrite(key, replica.shared, version)));
-            replica.onLocalWrite(replica.shared);
+            long version = replica.store.deleteLost(replica.sharedOrigin, key);
+            replica.publish(new StateEvent.ValueLost(new LocalWrite(key, replica.sharedOrigin, version)));
+            replica.onLocalWrite(replica.sharedOrigin);
         }
     }
 
@@ -120,7 +120,7 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
             send(from, new TransferMessage.Absent(message.id())); // prevents circular waits among nodes that lack it
             return;
         }
-        if (value != null && message instanceof TransferMessage.Absent) value.lacking.add(from);
+        if (value != null && message instanceof TransferMessage.Absent) value.peersWithout.add(from);
         if (value != null && message instanceof TransferMessage.Chunk)
             missing.put(message.id(), new Missing(replica.nowNanos));
         transfers.onMessage(from, message, replica.nowNanos);
@@ -130,7 +130,7 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         return transfers.hasUploads();
     }
 
-    /** Does what is due and what the budget allows. */
+    /** Handles transfer timeouts and uploads chunks within the budget. */
     void serve() {
         if (transfers.nextDeadlineNanos() <= replica.nowNanos) transfers.tick(replica.nowNanos);
         perform();

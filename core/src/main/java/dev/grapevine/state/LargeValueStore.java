@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Stores the bytes of large values, deduplicated and reference-counted, and tracks the missing ones. */
 final class LargeValueStore {
-    private final Map<ContentId, Counted> contents = new LinkedHashMap<>();
+    private final Map<ContentId, RefCounted> contents = new LinkedHashMap<>();
     private final List<ContentId> newlyMissing = new ArrayList<>();
     private long bytes;
 
-    private record Counted(Value value, int references, int sharedReferences) {}
+    private record RefCounted(Value value, int references, int sharedReferences) {}
 
     /** Returns the bytes of all values in all entries, including small and missing ones. */
     long bytes() {
@@ -23,7 +23,7 @@ final class LargeValueStore {
 
     /** Returns whether a shared entry has this value. */
     boolean isShared(ContentId id) {
-        Counted content = contents.get(id);
+        RefCounted content = contents.get(id);
         return content != null && content.sharedReferences() > 0;
     }
 
@@ -35,38 +35,38 @@ final class LargeValueStore {
     /** Returns a large value with its bytes; null if they are missing. */
     @Nullable
     Value get(ContentId id) {
-        Counted content = contents.get(id);
+        RefCounted content = contents.get(id);
         return content == null || !content.value().isPresent() ? null : content.value();
     }
 
     /** Updates the reference counts after an entry changed. */
     void onReplaced(StateKey key, Entry before, Entry after) {
-        for (Sibling sibling : after.siblings()) count(key, sibling.value(), 1);
-        for (Sibling sibling : before.siblings()) count(key, sibling.value(), -1);
+        for (Sibling sibling : after.siblings()) addReferences(key, sibling.value(), 1);
+        for (Sibling sibling : before.siblings()) addReferences(key, sibling.value(), -1);
     }
 
-    private void count(StateKey key, Value value, int delta) {
+    private void addReferences(StateKey key, Value value, int delta) {
         bytes += (long) delta * value.size();
         ContentId id = value.id();
         if (id == null) return;
         if (!contents.containsKey(id) && !value.isPresent()) newlyMissing.add(id);
-        Counted before = contents.getOrDefault(id, new Counted(value, 0, 0));
+        RefCounted before = contents.getOrDefault(id, new RefCounted(value, 0, 0));
         int sharedReferences = before.sharedReferences() + (key.isShared() ? delta : 0);
         if (before.references() + delta == 0) contents.remove(id);
-        else contents.put(id, new Counted(before.value(), before.references() + delta, sharedReferences));
+        else contents.put(id, new RefCounted(before.value(), before.references() + delta, sharedReferences));
     }
 
     /** Adds the bytes of a missing value. Returns false if no entry waits for it. */
     boolean onArrived(ContentId id, Value value) {
-        Counted content = contents.get(id);
+        RefCounted content = contents.get(id);
         if (content == null || content.value().isPresent()) return false;
-        contents.put(id, new Counted(value, content.references(), content.sharedReferences()));
+        contents.put(id, new RefCounted(value, content.references(), content.sharedReferences()));
         return true;
     }
 
     /** Returns the entry with all available bytes filled in. */
-    Entry filled(Entry entry) {
-        return entry.filled(this::get);
+    Entry withLoadedValues(Entry entry) {
+        return entry.withLoadedValues(this::get);
     }
 
     /** Returns all values whose bytes are missing. */

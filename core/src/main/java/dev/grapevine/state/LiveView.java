@@ -12,14 +12,14 @@ import java.util.List;
 final class LiveView {
     private final List<Member> members = new ArrayList<>();
     private final long hash;
-    private int self;
+    private int selfIndex;
 
     /** Creates the view from all members, ascending by name. */
     LiveView(Collection<Member> all, String selfName) {
         long sum = 0;
         for (Member member : all) {
             if (!member.isLive()) continue;
-            if (member.name().equals(selfName)) self = members.size();
+            if (member.name().equals(selfName)) selfIndex = members.size();
             members.add(member);
             sum = Hash.join(Hash.join(sum, Hash.of(member.name())), member.generation());
         }
@@ -35,18 +35,18 @@ final class LiveView {
     }
 
     /** Returns this node's bit. */
-    int self() {
-        return self;
+    int selfIndex() {
+        return selfIndex;
     }
 
-    /** Returns the address of the member at that distance after this node, wrapping around. */
+    /** Returns the address of the member {@code distance} positions after this node, wrapping around. */
     Address after(int distance) {
-        return members.get((self + distance) % size()).address();
+        return members.get((selfIndex + distance) % size()).address();
     }
 
     /** Returns whether this node and the {@code count} members after it are in the set. */
     boolean containsSubtree(int count, BitSet bits) {
-        for (int i = 0; i <= count; i++) if (!bits.get((self + i) % size())) return false;
+        for (int i = 0; i <= count; i++) if (!bits.get((selfIndex + i) % size())) return false;
         return true;
     }
 
@@ -61,14 +61,14 @@ final class LiveView {
     /** Translates a bitmap of an earlier view to this one. Members that restarted lose their bit. */
     BitSet remap(LiveView earlier, BitSet bits) {
         BitSet remapped = new BitSet();
-        for (int i = 0, before = 0; i < size(); i++) {
+        for (int i = 0, earlierIndex = 0; i < size(); i++) {
             Member member = members.get(i);
-            while (before < earlier.size() && earlier.members.get(before).name().compareTo(member.name()) < 0) before++;
-            if (before == earlier.size()) break;
-            Member previous = earlier.members.get(before);
+            while (earlierIndex < earlier.size() && earlier.members.get(earlierIndex).name().compareTo(member.name()) < 0) earlierIndex++;
+            if (earlierIndex == earlier.size()) break;
+            Member previous = earlier.members.get(earlierIndex);
             if (previous.name().equals(member.name())
                     && previous.generation() == member.generation()
-                    && bits.get(before)) remapped.set(i);
+                    && bits.get(earlierIndex)) remapped.set(i);
         }
         return remapped;
     }

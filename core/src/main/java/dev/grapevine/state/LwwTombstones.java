@@ -17,22 +17,22 @@ final class LwwTombstones {
     private static final int BATCH_SIZE = 1_000;
 
     private final StateReplica replica;
-    private final Map<StateKey, Long> since = new LinkedHashMap<>(); // when each delete arrived, oldest first
+    private final Map<StateKey, Long> deletedAtNanos = new LinkedHashMap<>(); // when each delete arrived, oldest first
     private final long graceNanos;
     private long allLiveSinceNanos;
     private boolean allLive = true;
 
     LwwTombstones(StateReplica replica) {
         this.replica = replica;
-        graceNanos = GRACE_NANOS + Math.floorMod(replica.nodeState.hash(), GRACE_NANOS);
+        graceNanos = GRACE_NANOS + Math.floorMod(replica.nodeStateOrigin.hash(), GRACE_NANOS);
         replica.store.entries().forEach(this::onReplaced);
     }
 
     void onReplaced(StateKey key, Entry after) {
-        if (!since.isEmpty()) since.remove(key);
+        if (!deletedAtNanos.isEmpty()) deletedAtNanos.remove(key);
         if (after.isTombstone() || after.hasValue()) return;
-        since.put(key, replica.nowNanos);
-        if (since.size() > MAX_TOMBSTONES || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES))
+        deletedAtNanos.put(key, replica.nowNanos);
+        if (deletedAtNanos.size() > MAX_TOMBSTONES || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES))
             setTimer();
     }
 
@@ -46,31 +46,31 @@ final class LwwTombstones {
     }
 
     /**
-     * Returns whether all members have been live for long enough after {@code sinceNanos} that none has unknown
-     * updates.
+     * Returns whether all members have been live for the grace period since {@code sinceNanos}, so that none can still
+     * hold unreplicated updates.
      */
     boolean isGraceOver(long sinceNanos) {
         return allLive && Math.max(sinceNanos, allLiveSinceNanos) + graceNanos <= replica.nowNanos;
     }
 
     private void setTimer() {
-        long oldest = Math.max(since.values().iterator().next(), allLiveSinceNanos);
+        long oldest = Math.max(deletedAtNanos.values().iterator().next(), allLiveSinceNanos);
         long nextRoundNanos = replica.nowNanos + replica.settings.intervalNanos();
         replica.timers.set(
                 StateReplica.Timer.EXPIRE_LWW_TOMBSTONES,
-                since.size() > MAX_TOMBSTONES ? nextRoundNanos : Math.max(nextRoundNanos, oldest + graceNanos));
+                deletedAtNanos.size() > MAX_TOMBSTONES ? nextRoundNanos : Math.max(nextRoundNanos, oldest + graceNanos));
     }
 
     /** Converts the expired deletes to ordinary tombstones. */
     void expire() {
-        List<StateKey> due = new ArrayList<>();
-        int excess = since.size() - MAX_TOMBSTONES;
-        for (Map.Entry<StateKey, Long> entry : since.entrySet()) {
-            if (!isGraceOver(entry.getValue()) && due.size() >= excess || due.size() == BATCH_SIZE) break;
-            due.add(entry.getKey());
+        List<StateKey> expired = new ArrayList<>();
+        int excess = deletedAtNanos.size() - MAX_TOMBSTONES;
+        for (Map.Entry<StateKey, Long> entry : deletedAtNanos.entrySet()) {
+            if (!isGraceOver(entry.getValue()) && expired.size() >= excess || expired.size() == BATCH_SIZE) break;
+            expired.add(entry.getKey());
         }
-        for (StateKey key : due) replica.store.remove(replica.shared, key, null);
-        if (!due.isEmpty()) replica.onLocalWrite(replica.shared);
-        if (!since.isEmpty()) setTimer();
+        for (StateKey key : expired) replica.store.remove(replica.sharedOrigin, key, null);
+        if (!expired.isEmpty()) replica.onLocalWrite(replica.sharedOrigin);
+        if (!deletedAtNanos.isEmpty()) setTimer();
     }
 }

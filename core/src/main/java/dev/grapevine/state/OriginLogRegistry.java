@@ -29,7 +29,7 @@ final class OriginLogRegistry {
     private record ArchivedLog(long complete, long collected) {}
 
     private final Map<Origin, OriginLog> logs = new LinkedHashMap<>();
-    private final Map<Long, OriginLog> byHash = new HashMap<>(); // only looked up
+    private final Map<Long, OriginLog> byHash = new HashMap<>(); // never iterated
     private final LinkedHashMap<Long, ArchivedLog> archive = new LinkedHashMap<>(); // by hash, oldest first
     private Predicate<Origin> hasEnded = origin -> false;
     private Consumer<OriginLog> onChanged = log -> {};
@@ -52,7 +52,7 @@ final class OriginLogRegistry {
         logs.put(origin, log);
         byHash.put(origin.hash(), log);
         log.ended = hasEnded.test(origin);
-        changed(log);
+        onLogChanged(log);
         return log;
     }
 
@@ -65,13 +65,13 @@ final class OriginLogRegistry {
     List<OriginLog> updateEnded(Collection<Origin> writers, Predicate<Origin> hasEnded) {
         this.hasEnded = hasEnded;
         for (Origin writer : writers)
-            if (archive.containsKey(writer.hash())) of(writer); // the member was unreachable for long
+            if (archive.containsKey(writer.hash())) of(writer); // the member returned after a long outage
         List<OriginLog> ended = new ArrayList<>();
         for (OriginLog log : logs.values()) {
             boolean wasEnded = log.ended;
             log.ended = hasEnded.test(log.origin);
             if (log.ended == wasEnded) continue;
-            changed(log);
+            onLogChanged(log);
             if (log.ended) ended.add(log);
         }
         return ended;
@@ -111,7 +111,7 @@ final class OriginLogRegistry {
 
     /** Releases a key whose large value has arrived or is no longer needed. */
     void release(StateKey key) {
-        for (OriginLog log : logs.values()) if (log.release(key)) changed(log);
+        for (OriginLog log : logs.values()) if (log.release(key)) onLogChanged(log);
     }
 
     /** Archives the logs that have been retired for a minute. */
@@ -125,7 +125,7 @@ final class OriginLogRegistry {
             log.retiredSinceNanos = log.isRetired() ? Math.min(log.retiredSinceNanos, nowNanos) : Long.MAX_VALUE;
             if (log.retiredSinceNanos > nowNanos - delayNanos) continue;
             remove(log.origin);
-            if (log.clock == 0) onDropped.accept(log.origin);
+            if (log.maxVersion == 0) onDropped.accept(log.origin);
             else archive.put(log.origin.hash(), new ArchivedLog(log.complete, log.collected));
             if (archive.size() <= MAX_ARCHIVED) continue;
             long oldest = archive.pollFirstEntry().getKey();
@@ -187,12 +187,12 @@ final class OriginLogRegistry {
     }
 
     /** Updates the hash after a log changed. */
-    void changed(OriginLog log) {
-        if (log.hashedTerm != 0) activeCount--;
-        hash ^= log.hashedTerm;
-        log.hashedTerm = log.term();
-        hash ^= log.hashedTerm;
-        if (log.hashedTerm != 0) activeCount++;
+    void onLogChanged(OriginLog log) {
+        if (log.lastDigest != 0) activeCount--;
+        hash ^= log.lastDigest;
+        log.lastDigest = log.digest();
+        hash ^= log.lastDigest;
+        if (log.lastDigest != 0) activeCount++;
         onChanged.accept(log);
     }
 
@@ -202,8 +202,8 @@ final class OriginLogRegistry {
         OriginLog log = logs.remove(origin);
         if (log == null) return null;
         byHash.remove(origin.hash());
-        if (log.hashedTerm != 0) activeCount--;
-        hash ^= log.hashedTerm;
+        if (log.lastDigest != 0) activeCount--;
+        hash ^= log.lastDigest;
         return log;
     }
 

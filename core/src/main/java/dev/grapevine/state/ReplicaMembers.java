@@ -56,7 +56,7 @@ final class ReplicaMembers {
         return allLive;
     }
 
-    /** Addresses of the live members without this node. */
+    /** Returns the addresses of the live members, excluding this node. */
     List<Address> livePeers() {
         return snapshot.livePeers();
     }

@@ -10,7 +10,7 @@ import java.util.TreeMap;
  * all of it has arrived, the old values stay, so that readers see no gap.
  */
 final class RestartGrace {
-    private static final int GRACE_INTERVALS = 50; // without any node state from the new process
+    private static final int GRACE_INTERVALS = 50; // gossip intervals without any node state from the new process
 
     private final StateReplica replica;
     private final TreeMap<Origin, Long> ended = new TreeMap<>(); // origins of ended processes, and when they ended
@@ -47,7 +47,7 @@ final class RestartGrace {
         Member member = replica.members.get(origin.node());
         if (member == null
                 || member.generation() <= origin.runId()
-                || origin.node().equals(replica.nodeState.node())) return replica.nowNanos;
+                || origin.node().equals(replica.nodeStateOrigin.node())) return replica.nowNanos;
         OriginLog log = replica.store.logs.get(new Origin(member.name(), member.generation(), false));
         if (log != null && log.complete > 0)
             return replica.nowNanos; // restored state counts as complete only once all of it is here

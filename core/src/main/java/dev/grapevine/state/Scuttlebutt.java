@@ -32,9 +32,9 @@ final class Scuttlebutt {
 
     private final StateReplica replica;
     private final OriginLogRegistry logs;
-    private final Map<Long, Long> requestedUntilNanos = new HashMap<>(); // by origin; only looked up
-    private long listedUntilNanos = Long.MIN_VALUE; // while the budget is low, no digests before then
-    private int unresolved;
+    private final Map<Long, Long> requestedUntilNanos = new HashMap<>(); // by origin hash; never iterated
+    private long nextDigestNanos = Long.MIN_VALUE; // while the budget is low, no digests are sent before this time
+    private int unresolvedMismatches;
 
     Scuttlebutt(StateReplica replica) {
         this.replica = replica;
@@ -50,7 +50,7 @@ final class Scuttlebutt {
         for (OriginLog log : logs.all()) if (log.isActive() && log.changedNanos >= sinceNanos) recent.add(log);
         recent.sort(Comparator.comparingLong(log -> -log.changedNanos));
         long demand = Math.round(replica.flow.demand() * 1000);
-        long allowed = demand == 0 ? 0 : Math.round(replica.flow.allowed() * 1000);
+        long allowed = demand == 0 ? 0 : Math.round(replica.flow.allowedRate() * 1000);
         replica.send(to, new Summary(hashes(1), replica.contentDigest(), allowed, demand, versions(recent)));
     }
 
@@ -66,7 +66,7 @@ final class Scuttlebutt {
     private int[] hashes(int count) {
         if (count == 1) return new int[] {replica.digest()};
         int[] hashes = new int[count];
-        for (OriginLog log : logs.all()) hashes[bucket(log, count)] ^= fold(log.term());
+        for (OriginLog log : logs.all()) hashes[bucket(log, count)] ^= fold(log.digest());
         return hashes;
     }
 
@@ -87,7 +87,7 @@ final class Scuttlebutt {
     }
 
     private static OriginVersion versionOf(OriginLog log) {
-        return new OriginVersion(log.origin.hash(), log.clock, log.beyond());
+        return new OriginVersion(log.origin.hash(), log.maxVersion, log.outOfOrderHash());
     }
 
     void onMessage(Address from, Summary summary) {
@@ -103,18 +103,18 @@ final class Scuttlebutt {
             return;
         }
         if (!summary.recent().isEmpty()) {
-            int ifRecentOnly = local[0];
+            int hashAfterRecent = local[0];
             for (OriginVersion entry : summary.recent()) {
                 OriginLog log = logs.get(entry.origin());
-                if (log != null) ifRecentOnly ^= fold(log.term());
-                ifRecentOnly ^= fold(OriginLog.term(entry.origin(), entry.version(), entry.beyond()));
+                if (log != null) hashAfterRecent ^= fold(log.digest());
+                hashAfterRecent ^= fold(OriginLog.digest(entry.origin(), entry.version(), entry.outOfOrderHash()));
             }
             request(from, summary.recent());
             offer(from, summary.recent(), 0, List.of());
             // More than the recent changes may differ. Exchange those first, and compare everything only if that does
             // not help.
-            if (ifRecentOnly == remote[0] || ifRecentOnly != local[0] && ++unresolved < 3) return;
-            unresolved = 0;
+            if (hashAfterRecent == remote[0] || hashAfterRecent != local[0] && ++unresolvedMismatches < 3) return;
+            unresolvedMismatches = 0;
         }
         if (remote.length < bucketCount()) compareAll(from);
         else sendDigests(from, local, remote);
@@ -134,16 +134,16 @@ final class Scuttlebutt {
         for (int i = 0; i < local.length; i++) if (local[i] != remote[i]) listed.add(i);
         // Digests must not starve deltas. When the budget is low, send a small random subset.
         if (replica.deltas.isBudgetLow()) {
-            if (replica.nowNanos < listedUntilNanos) return;
-            listedUntilNanos = replica.nowNanos + replica.settings.intervalNanos();
+            if (replica.nowNanos < nextDigestNanos) return;
+            nextDigestNanos = replica.nowNanos + replica.settings.intervalNanos();
             long entries = replica.deltas.minSendBytes() / 4 / VERSION_ENTRY_BYTES;
             long limit = Math.max(1, entries * local.length / Math.max(1, logs.activeCount()));
             while (listed.size() > limit) listed.remove(replica.random.nextInt(listed.size()));
         }
-        Set<Integer> chosen = new HashSet<>(listed);
+        Set<Integer> listedBuckets = new HashSet<>(listed);
         List<OriginVersion> entries = new ArrayList<>();
         for (OriginLog log : logs.all())
-            if (log.isActive() && chosen.contains(bucket(log, local.length))) entries.add(versionOf(log));
+            if (log.isActive() && listedBuckets.contains(bucket(log, local.length))) entries.add(versionOf(log));
         replica.send(to, new Digests(local.length, listed, entries));
     }
 
@@ -159,7 +159,7 @@ final class Scuttlebutt {
 
     void onMessage(Address from, Digests digests) {
         request(from, digests.versions());
-        // Without buckets this is only an offer. Replying could make two nodes that cannot help each other loop.
+        // Without buckets the message is only an offer. Replying to it could cause an endless exchange of offers.
         if (digests.buckets() > 0) offer(from, digests.versions(), digests.buckets(), digests.listed());
     }
 
@@ -179,30 +179,30 @@ final class Scuttlebutt {
             if (logs.isArchived(entry.origin(), entry.version())) {
                 archived.add(
                         Segment.collectedNotice(Origin.writer(entry.origin()), entry.version(), Origin.MAX_VERSION));
-                if (entry.beyond() == 0) continue; // otherwise the peer may also have a later update
+                if (entry.outOfOrderHash() == 0) continue; // otherwise the peer may also have a later update
             }
             OriginLog log = logs.get(entry.origin());
-            long local = log == null ? 0 : log.clock;
+            long local = log == null ? 0 : log.maxVersion;
             if (isSame(entry, log) || replica.refuteIfForged(entry.origin(), entry.version())) continue;
             if (log != null && entry.version() == local && replica.deltas.isStuck(log))
                 replica.reconciliation.startIfIdle(from);
-            if ((entry.version() > local || entry.beyond() != 0) && mayRequest(entry.origin()))
+            if ((entry.version() > local || entry.outOfOrderHash() != 0) && mayRequest(entry.origin()))
                 requests.add(new OriginVersion(entry.origin(), local, 0));
         }
         if (!requests.isEmpty()) replica.send(from, new Request(requests));
-        // The peer lists values that were overwritten long ago: it was unreachable.
+        // The peer lists archived origins, so it missed collected tombstones during an outage.
         if (!archived.isEmpty()) replica.send(from, new Delta(archived, false));
     }
 
     private static boolean isSame(OriginVersion entry, @Nullable OriginLog log) {
         return log == null
-                ? entry.version() == 0 && entry.beyond() == 0
-                : entry.version() == log.clock && entry.beyond() == log.beyond();
+                ? entry.version() == 0 && entry.outOfOrderHash() == 0
+                : entry.version() == log.maxVersion && entry.outOfOrderHash() == log.outOfOrderHash();
     }
 
     /**
-     * Offers the updates that this node is ahead on. If the peer {@code listed} a bucket without an origin that belongs
-     * in it, it has nothing from that origin or has retired it.
+     * Offers the updates that this node is ahead on. An origin that is missing from one of the peer's {@code listed}
+     * buckets is unknown to the peer or retired there.
      */
     private void offer(Address to, List<OriginVersion> versions, int buckets, List<Integer> listed) {
         // A peer in a full reconciliation with this node has just sent what it would be offered.
@@ -217,7 +217,7 @@ final class Scuttlebutt {
         }
         for (OriginVersion entry : versions) {
             OriginLog log = logs.get(entry.origin());
-            boolean isAhead = log != null && (entry.version() < log.clock || !isSame(entry, log) && log.hasBeyond());
+            boolean isAhead = log != null && (entry.version() < log.maxVersion || !isSame(entry, log) && log.hasOutOfOrderUpdates());
             if (isAhead) offers.put(entry.origin(), entry.version());
             else offers.remove(entry.origin());
             ended.remove(entry.origin());

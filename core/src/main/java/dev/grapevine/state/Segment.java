@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param from version up to which the peer had read
  * @param to version up to which it has read afterwards, {@code >= from}
- * @param need version that the peer must then reach to be complete; 0 if {@code to} is enough
- * @param collected version up to which the sender has collected tombstones. A peer that is complete only below it needs
- *     a full reconciliation
+ * @param requiredVersion version that the peer must then reach to have no gaps; 0 if {@code to} is enough
+ * @param collected version up to which the sender has collected tombstones. A peer that has completed less needs a full
+ *     reconciliation
  * @param items ascending by version, each above {@code from}
  */
-public record Segment(Origin origin, long from, long to, long need, long collected, List<Item> items) {
+public record Segment(Origin origin, long from, long to, long requiredVersion, long collected, List<Item> items) {
     static final Segment PROTOTYPE = collectedNotice(Origin.writer(0), 0, 0);
 
     /**
@@ -28,15 +28,16 @@ public record Segment(Origin origin, long from, long to, long need, long collect
         private static final Item END = new Item(0, StateKey.PROTOTYPE, Entry.ABSENT);
 
         /**
-         * Visits an update of {@code writer} that follows version {@code before}; returns null at the end of the items.
+         * Visits an update of {@code writer} that follows {@code previousVersion}; returns null at the end of the
+         * items.
          */
         @Nullable
-        Item visitFields(Fields f, Origin writer, long before) {
-            long step = f.varint(Math.max(0, version - before), 0, Origin.MAX_VERSION - before);
-            if (step == 0) return null;
+        Item visitFields(Fields f, Origin writer, long previousVersion) {
+            long versionDelta = f.varint(Math.max(0, version - previousVersion), 0, Origin.MAX_VERSION - previousVersion);
+            if (versionDelta == 0) return null;
             StateKey visited = key.visitFields(f, writer.node());
-            Entry state = visitEntry(f, visited, writer, before + step);
-            return f.isReading() ? new Item(before + step, visited, state) : this;
+            Entry state = visitEntry(f, visited, writer, previousVersion + versionDelta);
+            return f.isReading() ? new Item(previousVersion + versionDelta, visited, state) : this;
         }
 
         /**
@@ -61,8 +62,8 @@ public record Segment(Origin origin, long from, long to, long need, long collect
         }
     }
 
-    /** Returns the newest version that this segment names. */
-    long last() {
+    /** Returns the highest version in this segment. */
+    long lastVersion() {
         return items.isEmpty() ? to : Math.max(to, items.getLast().version());
     }
 
@@ -71,20 +72,20 @@ public record Segment(Origin origin, long from, long to, long need, long collect
         long start = f.varint(from, 0, Origin.MAX_VERSION);
         List<Item> visitedItems = new ArrayList<>();
         Iterator<Item> iterator = items.iterator();
-        long before = start;
+        long previousVersion = start;
         for (Item next;
-                (next = (iterator.hasNext() ? iterator.next() : Item.END).visitFields(f, writer, before)) != null; ) {
+                (next = (iterator.hasNext() ? iterator.next() : Item.END).visitFields(f, writer, previousVersion)) != null; ) {
             visitedItems.add(next);
-            before = next.version();
+            previousVersion = next.version();
         }
         long end = start + f.varint(to - from, 0, Origin.MAX_VERSION - start);
-        long needed = f.varint(need, 0, Origin.MAX_VERSION);
-        return new Segment(writer, start, end, needed, f.varint(collected, 0, Origin.MAX_VERSION), visitedItems);
+        long required = f.varint(requiredVersion, 0, Origin.MAX_VERSION);
+        return new Segment(writer, start, end, required, f.varint(collected, 0, Origin.MAX_VERSION), visitedItems);
     }
 
-    /** Writes what follows the items, for {@link DeltaPacker}, which writes one item after another. */
-    static void end(Fields out, long length, long need, long collected) {
-        for (long number : new long[] {0, length, need, collected}) out.varint(number, 0, Origin.MAX_VERSION);
+    /** Writes a segment's trailer, for {@link DeltaPacker}, which writes the items incrementally. */
+    static void end(Fields out, long length, long requiredVersion, long collected) {
+        for (long number : new long[] {0, length, requiredVersion, collected}) out.varint(number, 0, Origin.MAX_VERSION);
     }
 
     /** Returns an empty segment that tells a peer below {@code collected} to run a full reconciliation. */

@@ -10,38 +10,38 @@ import java.util.Map;
  * that only replication needs are built later ({@link FullReconciliation#onRestored}).
  *
  * @param items the entries, in any order
- * @param completed how far each origin was complete
- * @param collected how far its tombstones were collected
+ * @param completed for each origin, the version up to which no update is missing
+ * @param collected for each origin, the version up to which tombstones were collected
  */
 record Snapshot(List<Saved> items, VersionVector completed, VersionVector collected) {
     /**
      * One key.
      *
-     * @param known the latest entry, with the bytes of large values where available
+     * @param merged the latest entry, with the bytes of large values where available
      * @param visible the same, or what readers see until the missing bytes arrive
      */
-    record Saved(StateKey key, Entry known, Entry visible) {}
+    record Saved(StateKey key, Entry merged, Entry visible) {}
 
     /** Adds all entries to a store that has none of their keys, without publishing changes. */
     void fill(StateStore store) {
         List<Saved> small = new ArrayList<>(items.size());
         List<Saved> large = new ArrayList<>();
-        items.forEach(saved -> (saved.known().isSmall() ? small : large).add(saved));
+        items.forEach(saved -> (saved.merged().isSmall() ? small : large).add(saved));
         Comparator<Saved> byKey = (first, second) -> first.key().compareTo(second.key()); // usually already sorted
         small.sort(byKey);
         large.sort(byKey);
 
-        for (Saved saved : large) store.replace(saved.key(), Entry.ABSENT, saved.known());
+        for (Saved saved : large) store.replace(saved.key(), Entry.ABSENT, saved.merged());
         for (Saved saved : large)
             if (store.pending.containsKey(saved.key())) store.visible.put(saved.key(), saved.visible());
         store.visible.changes.clear();
-        store.finishReset(completed, collected);
+        store.finishReconciliation(completed, collected);
         if (small.isEmpty()) return;
 
         List<Map.Entry<StateKey, Entry>> loaded = new ArrayList<>(small.size());
-        small.forEach(saved -> loaded.add(addSmall(store, saved.key(), saved.known())));
+        small.forEach(saved -> loaded.add(addSmall(store, saved.key(), saved.merged())));
         store.visible.fill(loaded);
-        for (OriginLog log : store.logs.all()) store.logs.changed(log);
+        for (OriginLog log : store.logs.all()) store.logs.onLogChanged(log);
     }
 
     private static Map.Entry<StateKey, Entry> addSmall(StateStore store, StateKey key, Entry entry) {

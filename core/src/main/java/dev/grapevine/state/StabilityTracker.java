@@ -18,18 +18,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks which members have which updates (stability detection).
  *
- * <p>A watch is a cut (versions of some origins) with one bit per member of a view. A member sets its bit once it has
- * seen the cut. A new watch travels down a tree, and the bits are aggregated on the way back. If that fails, nodes
- * gossip the watch and OR the bits. So no node handles N messages, and a set bit stays true while that member's process
- * runs. Replication waits, convergence reports and tombstone collection all use watches.
+ * <p>A watch is a set of target versions, one for each of some origins, with an ack bitmap over the live members. A
+ * member sets its bit once it has reached the target versions. A new watch travels down a tree, and the bits are
+ * aggregated on the way back. If that fails, nodes gossip the watch and OR the bits. So no node handles N messages, and
+ * a set bit stays true while that member's process runs. Replication waits, convergence reports and tombstone
+ * collection all use watches.
  */
 final class StabilityTracker {
     private static final int MAX_WATCHES = 1024;
     private static final int MAX_LOCAL_WATCHES = 8;
     private static final int MAX_WAITS = 10_000;
     private static final int MAX_UNREPLICATED = 4096;
-    private static final int MAX_CUT = 64; // origins in one cut
-    private static final int BRANCHES = 8;
+    private static final int MAX_TARGET_ORIGINS = 64; // origins in one watch
+    private static final int FANOUT = 8;
     private static final long TRACKING_NANOS = 60_000_000_000L;
     private static final long WATCH_TTL_NANOS = 60_000_000_000L;
     private static final long MAX_COMPLETION_SAMPLE_NANOS = 5_000_000_000L;
@@ -46,33 +47,33 @@ final class StabilityTracker {
     private long trackSinceNanos;
     private long garbageSinceNanos = Long.MAX_VALUE;
     private long meanCompletionNanos; // moving average of the time until a watch is complete
-    private @Nullable Watch collecting;
-    private @Nullable Convergence reported;
+    private @Nullable Watch collectionWatch;
+    private @Nullable Convergence lastReported;
 
     private static final class Watch {
         final long id;
-        final List<OriginVersion> cut;
-        final VersionVector localCut; // the cut by origin if this node started the watch, otherwise empty
+        final List<OriginVersion> target;
+        final VersionVector localTarget; // the target by origin if this node started the watch, otherwise empty
         final long sinceNanos;
-        BitSet bits = new BitSet();
+        BitSet acks = new BitSet();
         int idleRounds;
         long nextNanos;
         long changedNanos;
         int subtree; // members below this node in the tree
 
         @Nullable
-        Address parent; // gets a reply once all of them have the cut
+        Address parent; // gets a reply once the whole subtree has acked
 
-        Watch(long id, List<OriginVersion> cut, VersionVector own, long nowNanos) {
+        Watch(long id, List<OriginVersion> target, VersionVector own, long nowNanos) {
             this.id = id;
-            this.cut = cut;
-            this.localCut = own;
+            this.target = target;
+            this.localTarget = own;
             sinceNanos = nowNanos;
             changedNanos = nowNanos;
         }
 
         boolean isLocal() {
-            return localCut.size() > 0;
+            return localTarget.size() > 0;
         }
     }
 
@@ -94,18 +95,18 @@ final class StabilityTracker {
     StabilityTracker(StateReplica replica) {
         this.replica = replica;
         store = replica.store;
-        view = new LiveView(List.of(), replica.nodeState.node());
-        origins.add(replica.nodeState);
-        origins.add(replica.shared);
+        view = new LiveView(List.of(), replica.nodeStateOrigin.node());
+        origins.add(replica.nodeStateOrigin);
+        origins.add(replica.sharedOrigin);
     }
 
     /** Switches to this node's new origins, after the node state of {@code oldOrigin} was rewritten. */
     void onNewOrigins(Origin oldOrigin) {
         origins.remove(oldOrigin);
-        origins.addFirst(replica.nodeState);
-        origins.add(replica.shared);
+        origins.addFirst(replica.nodeStateOrigin);
+        origins.add(replica.sharedOrigin);
         unreplicated.removeIf(item -> item.origin().equals(oldOrigin));
-        watches.values().removeIf(item -> item.localCut.get(oldOrigin) > 0);
+        watches.values().removeIf(item -> item.localTarget.get(oldOrigin) > 0);
         for (Wait wait : waits) {
             wait.write = current(wait.write);
             wait.viewChanged = false;
@@ -116,9 +117,9 @@ final class StabilityTracker {
     private LocalWrite current(LocalWrite write) {
         Origin origin = write.origin();
         boolean rewritten =
-                origin.node().equals(replica.nodeState.node()) && origin.runId() < replica.nodeState.runId();
+                origin.node().equals(replica.nodeStateOrigin.node()) && origin.runId() < replica.nodeStateOrigin.runId();
         return rewritten
-                ? new LocalWrite(write.key(), replica.nodeState, store.visibleVersion(replica.nodeState))
+                ? new LocalWrite(write.key(), replica.nodeStateOrigin, store.visibleVersion(replica.nodeStateOrigin))
                 : write;
     }
 
@@ -179,29 +180,29 @@ final class StabilityTracker {
         boolean tracking = isTracking() && !unreplicated.isEmpty();
         if (waits.isEmpty() && !tracking) return;
         VersionVector watched = VersionVector.EMPTY;
-        int own = 0;
+        int incompleteWatches = 0;
         for (Watch watch : watches.values()) {
-            if (!watch.isLocal() || watch == collecting) continue;
-            if (!view.isFull(watch.bits)) own++;
-            watched = watched.join(watch.localCut);
+            if (!watch.isLocal() || watch == collectionWatch) continue;
+            if (!view.isFull(watch.acks)) incompleteWatches++;
+            watched = watched.join(watch.localTarget);
         }
-        if (own >= MAX_LOCAL_WATCHES) return;
+        if (incompleteWatches >= MAX_LOCAL_WATCHES) return;
         for (Origin origin : origins) { // separate, so that a large value of one does not delay the other
             long version = 0;
             for (Wait wait : waits)
                 if (wait.write.origin().equals(origin)) version = Math.max(version, wait.write.version());
-            if (tracking && own == 0)
+            if (tracking && incompleteWatches == 0)
                 for (UnreplicatedWrite write : unreplicated)
                     if (write.origin().equals(origin)) version = Math.max(version, write.version());
             if (version > watched.get(origin)) add(VersionVector.of(origin, version));
         }
     }
 
-    private Watch add(VersionVector cut) {
-        List<OriginVersion> versions = new ArrayList<>(cut.size());
-        for (int i = 0; i < cut.size(); i++)
-            versions.add(new OriginVersion(cut.origin(i).hash(), cut.version(i), 0));
-        Watch watch = new Watch(replica.random.nextLong(), versions, cut, replica.nowNanos);
+    private Watch add(VersionVector target) {
+        List<OriginVersion> versions = new ArrayList<>(target.size());
+        for (int i = 0; i < target.size(); i++)
+            versions.add(new OriginVersion(target.origin(i).hash(), target.version(i), 0));
+        Watch watch = new Watch(replica.random.nextLong(), versions, target, replica.nowNanos);
         watches.put(watch.id, watch);
         setOwnBit(watch);
         sendDownTree(watch, view.size() - 1);
@@ -210,17 +211,17 @@ final class StabilityTracker {
 
     /** Sends a watch to the next {@code count} members: to the first of each branch, which forwards it to the rest. */
     private void sendDownTree(Watch watch, int count) {
-        for (int branch = 1, first = 0; branch <= BRANCHES; branch++) {
-            int end = (int) ((long) count * branch / BRANCHES);
+        for (int branch = 1, first = 0; branch <= FANOUT; branch++) {
+            int end = (int) ((long) count * branch / FANOUT);
             if (end > first) send(view.after(first + 1), watch, false, end - first - 1);
             first = end;
         }
     }
 
-    /** Replies to the parent once the whole subtree has the cut. */
+    /** Replies to the parent once the whole subtree has acked. */
     private void replyIfComplete(Watch watch) {
         Address parent = watch.parent;
-        if (parent == null || !view.containsSubtree(watch.subtree, watch.bits)) return;
+        if (parent == null || !view.containsSubtree(watch.subtree, watch.acks)) return;
         watch.parent = null;
         send(parent, watch, true, 0);
     }
@@ -254,13 +255,13 @@ final class StabilityTracker {
     // Returns whether a watch was gossiped often enough without progress. An incomplete local watch continues with
     // backoff.
     private boolean isCold(Watch watch) {
-        return watch.idleRounds >= hotRounds() && (!watch.isLocal() || view.isFull(watch.bits));
+        return watch.idleRounds >= hotRounds() && (!watch.isLocal() || view.isFull(watch.acks));
     }
 
     private void push(Watch watch) {
         long period = replica.settings.intervalNanos();
-        int late = Math.clamp(watch.idleRounds - hotRounds(), 0, 10);
-        watch.nextNanos = replica.nowNanos + Math.min(period << late, 10 * period);
+        int backoffShift = Math.clamp(watch.idleRounds - hotRounds(), 0, 10);
+        watch.nextNanos = replica.nowNanos + Math.min(period << backoffShift, 10 * period);
         watch.idleRounds++;
         Address peer = replica.randomPeer();
         if (peer != null) send(peer, watch, false, 0);
@@ -268,7 +269,7 @@ final class StabilityTracker {
 
     private void send(Address to, Watch watch, boolean reply, int subtree) {
         replica.send(
-                to, new StateMessage.Watch(watch.id, view.hash(), watch.cut, watch.bits.toByteArray(), reply, subtree));
+                to, new StateMessage.Watch(watch.id, view.hash(), watch.target, watch.acks.toByteArray(), reply, subtree));
     }
 
     void onMessage(Address from, StateMessage.Watch message) {
@@ -276,17 +277,17 @@ final class StabilityTracker {
         if (message.view() != view.hash() || remote.length() > view.size()) return; // the bits belong to another view
         Watch watch = watches.get(message.id());
         if (watch == null) {
-            if (watches.size() >= MAX_WATCHES && !makeRoom()) return;
-            watch = new Watch(message.id(), List.copyOf(message.cut()), VersionVector.EMPTY, replica.nowNanos);
+            if (watches.size() >= MAX_WATCHES && !evictRemoteWatch()) return;
+            watch = new Watch(message.id(), List.copyOf(message.target()), VersionVector.EMPTY, replica.nowNanos);
             watches.put(watch.id, watch);
         }
-        if (!watch.cut.equals(message.cut())) return;
-        int before = watch.bits.cardinality();
-        watch.bits.or(remote);
-        if (watch.bits.cardinality() > before) onProgress(watch);
+        if (!watch.target.equals(message.target())) return;
+        int before = watch.acks.cardinality();
+        watch.acks.or(remote);
+        if (watch.acks.cardinality() > before) onProgress(watch);
         setOwnBit(watch);
         int subtree = Math.min(message.subtree(), view.size() - 1);
-        if (subtree == 0 && !message.reply() && !watch.bits.equals(remote)) {
+        if (subtree == 0 && !message.reply() && !watch.acks.equals(remote)) {
             send(from, watch, true, 0);
         } else if (!message.reply()) {
             if (!view.isFull(remote)) {
@@ -294,13 +295,13 @@ final class StabilityTracker {
                 watch.subtree = subtree;
             }
             if (replica.budget.available(replica.nowNanos) > 0)
-                sendDownTree(watch, subtree); // a forged packet costs one per member
+                sendDownTree(watch, subtree); // within the budget, because a forged packet causes one packet per member
             replyIfComplete(watch);
         }
         completeWaits();
     }
 
-    private boolean makeRoom() {
+    private boolean evictRemoteWatch() {
         for (Watch watch : watches.values()) {
             if (watch.isLocal()) continue;
             watches.remove(watch.id);
@@ -310,7 +311,7 @@ final class StabilityTracker {
     }
 
     private void onProgress(Watch watch) {
-        boolean full = view.isFull(watch.bits);
+        boolean full = view.isFull(watch.acks);
         watch.idleRounds = full ? hotRounds() : 0; // nodes that lack the result ask for it
         watch.changedNanos = replica.nowNanos;
         // Give the tree time, more so when latency is high: gossip would add load to a busy network.
@@ -326,12 +327,12 @@ final class StabilityTracker {
     }
 
     private void setOwnBit(Watch watch) {
-        if (watch.bits.get(view.self())) return;
-        for (OriginVersion entry : watch.cut) {
+        if (watch.acks.get(view.selfIndex())) return;
+        for (OriginVersion entry : watch.target) {
             OriginLog log = store.logs.get(entry.origin());
             if (log == null || log.visibleVersion() < entry.version()) return;
         }
-        watch.bits.set(view.self());
+        watch.acks.set(view.selfIndex());
         onProgress(watch);
     }
 
@@ -348,19 +349,19 @@ final class StabilityTracker {
     /** Switches to a new view; {@code members} are ascending by name. */
     void onMembersChanged(Collection<Member> members) {
         LiveView before = view;
-        LiveView updated = new LiveView(members, replica.nodeState.node());
+        LiveView updated = new LiveView(members, replica.nodeStateOrigin.node());
         if (updated.hash() == before.hash()) return;
         view = updated;
         watches.values().removeIf(watch -> !watch.isLocal()); // their owners repeat them for the new view
         for (Watch watch : watches.values()) {
-            watch.bits = updated.remap(before, watch.bits);
+            watch.acks = updated.remap(before, watch.acks);
             watch.parent = null;
             watch.idleRounds = 0;
             watch.nextNanos = 0;
         }
         for (Wait wait : waits) wait.viewChanged = true;
         if (!watches.isEmpty() || !waits.isEmpty()) scheduleGossip();
-        for (Watch watch : watches.values()) if (view.isFull(watch.bits)) collect(watch);
+        for (Watch watch : watches.values()) if (view.isFull(watch.acks)) collect(watch);
         completeWaits();
     }
 
@@ -376,30 +377,30 @@ final class StabilityTracker {
             int majority = replica.members.all().size() / 2 + 1;
             int required =
                     wait.members > 0 ? wait.members : wait.members == 0 ? majority : Math.max(majority, view.size());
-            int seen = seenBy(wait.write.origin(), wait.write.version()).cardinality();
-            if (seen < required) continue;
+            int replicas = membersWith(wait.write.origin(), wait.write.version()).cardinality();
+            if (replicas < required) continue;
             iterator.remove();
-            replica.complete(wait.id, new ReplicationProgress(view.names(), seen, wait.viewChanged));
+            replica.complete(wait.id, new ReplicationProgress(view.names(), replicas, wait.viewChanged));
         }
         for (UnreplicatedWrite oldest; (oldest = unreplicated.peekFirst()) != null; unreplicated.pollFirst())
-            if (!view.isFull(seenBy(oldest.origin(), oldest.version()))) break;
-        if (reported == null && !isTracking()) return;
+            if (!view.isFull(membersWith(oldest.origin(), oldest.version()))) break;
+        if (lastReported == null && !isTracking()) return;
         Convergence current = convergence();
-        boolean same = reported != null
-                && reported.upToDate() == current.upToDate()
-                && reported.members() == current.members()
-                && (reported.lagNanos() == 0) == (current.lagNanos() == 0);
+        boolean same = lastReported != null
+                && lastReported.upToDate() == current.upToDate()
+                && lastReported.members() == current.members()
+                && (lastReported.lagNanos() == 0) == (current.lagNanos() == 0);
         if (same) return;
-        reported = isTracking() ? current : null;
+        lastReported = isTracking() ? current : null;
         replica.publish(new StateEvent.ConvergenceChanged(current));
     }
 
     /** Returns the members of the view that are known to have an update of this node. */
-    private BitSet seenBy(Origin origin, long version) {
-        BitSet bits = new BitSet();
-        bits.set(view.self());
-        for (Watch watch : watches.values()) if (watch.localCut.covers(origin, version)) bits.or(watch.bits);
-        return bits;
+    private BitSet membersWith(Origin origin, long version) {
+        BitSet acks = new BitSet();
+        acks.set(view.selfIndex());
+        for (Watch watch : watches.values()) if (watch.localTarget.covers(origin, version)) acks.or(watch.acks);
+        return acks;
     }
 
     Convergence convergence() {
@@ -409,7 +410,7 @@ final class StabilityTracker {
         upToDate.set(0, view.size());
         for (Origin origin : origins)
             if (unreplicated.stream().anyMatch(write -> write.origin().equals(origin)))
-                upToDate.and(seenBy(origin, store.visibleVersion(origin)));
+                upToDate.and(membersWith(origin, store.visibleVersion(origin)));
         // Writes older than the first request were not tracked until then, so their age does not count.
         long sinceNanos = Math.max(oldest.nanos(), trackSinceNanos);
         return new Convergence(upToDate.cardinality(), view.size(), Math.max(1, replica.nowNanos - sinceNanos));
@@ -429,30 +430,30 @@ final class StabilityTracker {
         long collectNanos = replica.settings.collectNanos();
         replica.timers.set(StateReplica.Timer.COLLECT, replica.nowNanos + collectNanos);
         collectUpTo(VersionVector.EMPTY);
-        long delay = view.self() == 0 ? 0 : collectNanos * (2 + Math.min(view.self(), 16));
+        long delay = view.selfIndex() == 0 ? 0 : collectNanos * (2 + Math.min(view.selfIndex(), 16));
         if (replica.nowNanos - garbageSinceNanos < delay) return;
-        Watch running = collecting;
-        if (running != null && watches.containsValue(running) && !view.isFull(running.bits)) {
-            // A cut that includes node state which has since been dropped can never complete.
-            if (running.localCut
+        Watch running = collectionWatch;
+        if (running != null && watches.containsValue(running) && !view.isFull(running.acks)) {
+            // A watch on node state that has since been dropped can never complete.
+            if (running.localTarget
                             .filter(origin -> store.logs.get(origin) == null)
                             .size()
                     == 0) return;
             watches.remove(running.id);
         }
-        VersionVector cut = store.collector.cut(MAX_CUT);
-        if (cut.size() == 0) return;
-        collecting = add(cut);
+        VersionVector target = store.collector.requiredVersions(MAX_TARGET_ORIGINS);
+        if (target.size() == 0) return;
+        collectionWatch = add(target);
         scheduleGossip();
     }
 
     private void collect(Watch watch) {
-        VersionVector cut = VersionVector.EMPTY;
-        for (OriginVersion entry : watch.cut) {
+        VersionVector target = VersionVector.EMPTY;
+        for (OriginVersion entry : watch.target) {
             OriginLog log = store.logs.get(entry.origin());
-            if (log != null) cut = cut.with(log.origin, entry.version());
+            if (log != null) target = target.with(log.origin, entry.version());
         }
-        collectUpTo(cut);
+        collectUpTo(target);
     }
 
     /** Collects what all members have seen, and prunes overlong version vectors regardless. */

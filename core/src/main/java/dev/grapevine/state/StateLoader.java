@@ -22,9 +22,9 @@ final class StateLoader {
     private final Map<ContentId, byte[]> contents = new LinkedHashMap<>();
     private final Map<Origin, long[]> progress = new LinkedHashMap<>();
     private final String self;
-    private Saved last = new Saved(StateKey.PROTOTYPE, Entry.ABSENT, Entry.ABSENT);
+    private Saved previous = new Saved(StateKey.PROTOTYPE, Entry.ABSENT, Entry.ABSENT);
     private boolean intact = true;
-    private boolean isFilled = true; // no entry lacks the bytes of a large value
+    private boolean allValuesLoaded = true; // false if an entry lacks the bytes of a large value
 
     StateLoader(String self) {
         this.self = self;
@@ -48,9 +48,9 @@ final class StateLoader {
     private void add(byte[] key, byte[] value) {
         switch (key.length == 0 ? 0 : key[0]) {
             case StorageCodec.ENTRY -> {
-                last = StorageCodec.entry(key, value, last);
-                isFilled &= last.known().isComplete();
-                entries.add(last);
+                previous = StorageCodec.entry(key, value, previous);
+                allValuesLoaded &= previous.merged().isComplete();
+                entries.add(previous);
             }
             case StorageCodec.NODE_STATE ->
                 nodeState.add(Map.entry(StateKey.nodeState(self, StorageCodec.nodeStateName(key)), Value.of(value)));
@@ -78,10 +78,10 @@ final class StateLoader {
 
     /** Returns the shared entries. */
     Snapshot snapshot() {
-        if (!isFilled)
+        if (!allValuesLoaded)
             entries.replaceAll(saved -> {
-                Entry known = saved.known().filled(id -> Value.stored(id, contents.get(id)));
-                return new Saved(saved.key(), known, known.isComplete() ? known : saved.visible());
+                Entry merged = saved.merged().withLoadedValues(id -> Value.stored(id, contents.get(id)));
+                return new Saved(saved.key(), merged, merged.isComplete() ? merged : saved.visible());
             });
         return new Snapshot(entries, vector(0), vector(1));
     }
@@ -93,10 +93,10 @@ final class StateLoader {
         return VersionVector.of(versions);
     }
 
-    /** Fills an empty store. The node state gets new versions from {@code own}. */
-    void fill(StateStore store, Origin own) {
-        for (Origin origin : origins()) store.logs.of(origin); // the oldest first
+    /** Fills an empty store. The node state gets new versions from {@code localOrigin}. */
+    void fill(StateStore store, Origin localOrigin) {
+        for (Origin origin : origins()) store.logs.of(origin); // creates the logs oldest first
         snapshot().fill(store);
-        new Snapshot(store.renumberNodeState(own, nodeState), VersionVector.EMPTY, VersionVector.EMPTY).fill(store);
+        new Snapshot(store.renumberNodeState(localOrigin, nodeState), VersionVector.EMPTY, VersionVector.EMPTY).fill(store);
     }
 }

@@ -30,15 +30,15 @@ public sealed interface StateMessage extends Encodable {
     /**
      * How far the sender has read an origin's updates; {@code origin} is {@link Origin#hash}.
      *
-     * @param beyond a hash of the updates that the sender has above {@code version}, 0 for none
+     * @param outOfOrderHash a hash of the updates that the sender has above {@code version}, 0 for none
      */
-    record OriginVersion(long origin, long version, int beyond) {
+    record OriginVersion(long origin, long version, int outOfOrderHash) {
         private static final OriginVersion PROTOTYPE = new OriginVersion(0, 0, 0);
 
         private OriginVersion visitFields(Fields f) {
             long originHash = f.i64(origin);
-            long visited = f.varint(version << 1 | (beyond == 0 ? 0 : 1), 0, Origin.MAX_VERSION << 1 | 1);
-            return new OriginVersion(originHash, visited >>> 1, (visited & 1) == 0 ? 0 : f.i32(beyond));
+            long visited = f.varint(version << 1 | (outOfOrderHash == 0 ? 0 : 1), 0, Origin.MAX_VERSION << 1 | 1);
+            return new OriginVersion(originHash, visited >>> 1, (visited & 1) == 0 ? 0 : f.i32(outOfOrderHash));
         }
     }
 
@@ -82,16 +82,16 @@ public sealed interface StateMessage extends Encodable {
     }
 
     /**
-     * Collects which members have seen a cut, with one bit per member of the view in name order.
+     * Collects acks for a set of versions, with one bit per live member in name order; see {@link StabilityTracker}.
      *
      * @param id random id of the watch
-     * @param view hash of the view's members
-     * @param cut versions to be seen
-     * @param bits bit {@code i % 8} of byte {@code i / 8}: member {@code i} has seen the cut
+     * @param view hash of the live members
+     * @param target the versions that a member must have before it acks
+     * @param bits bit {@code i % 8} of byte {@code i / 8} is set if member {@code i} has acked
      * @param reply whether this is a reply
-     * @param subtree how many members after the receiver get the watch through it
+     * @param subtree the number of members after the receiver to which it forwards the watch
      */
-    record Watch(long id, long view, List<OriginVersion> cut, byte[] bits, boolean reply, int subtree)
+    record Watch(long id, long view, List<OriginVersion> target, byte[] bits, boolean reply, int subtree)
             implements StateMessage {}
 
     /** Set reconciliation of entry ids; see {@link FullReconciliation}. */
@@ -116,16 +116,16 @@ public sealed interface StateMessage extends Encodable {
      * All requested entries were sent.
      *
      * @param sentCount how many in this session
-     * @param lacking those of the initiator's ids that the sender lacks, if the initiator listed them
-     * @param seen the versions that the sender had completed at the first request
+     * @param missingIds those of the initiator's ids that the sender lacks, if the initiator listed them
+     * @param completed the versions that the sender had completed at the first request
      * @param collected how far it has collected tombstones
      * @param ages of its retired origins, in milliseconds
      */
     record Finished(
             int exchange,
             int sentCount,
-            long[] lacking,
-            VersionVector seen,
+            long[] missingIds,
+            VersionVector completed,
             VersionVector collected,
             VersionVector ages)
             implements StateMessage {}
@@ -179,11 +179,11 @@ public sealed interface StateMessage extends Encodable {
                         f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
                 yield new Delta(visited, f.flag(more), broadcast ? f.sizeBytes() : 0);
             }
-            case Watch(long id, long view, List<OriginVersion> cut, byte[] bits, boolean reply, int subtree) ->
+            case Watch(long id, long view, List<OriginVersion> target, byte[] bits, boolean reply, int subtree) ->
                 new Watch(
                         f.i64(id),
                         f.i64(view),
-                        versions(cut, f),
+                        versions(target, f),
                         f.bytes(bits, MAX_VIEW / 8),
                         f.flag(reply),
                         f.varint(subtree, 0, MAX_VIEW));
@@ -205,15 +205,15 @@ public sealed interface StateMessage extends Encodable {
             case Finished(
                     int exchange,
                     int sentCount,
-                    long[] lacking,
-                    VersionVector seen,
+                    long[] missingIds,
+                    VersionVector completed,
                     VersionVector collected,
                     VersionVector ages) ->
                 new Finished(
                         f.u8(exchange),
                         f.varint(sentCount, 0, Integer.MAX_VALUE),
-                        f.ids(lacking, Integer.MAX_VALUE),
-                        seen.visitFields(f),
+                        f.ids(missingIds, Integer.MAX_VALUE),
+                        completed.visitFields(f),
                         collected.visitFields(f),
                         ages.visitFields(f));
             case Transfer(TransferMessage inner) -> new Transfer(inner.visitFields(f));

@@ -19,15 +19,15 @@ final class StatePersister {
     private final StateStore store;
     private final String self;
     private final TreeSet<StateKey> changed = new TreeSet<>();
-    private final Set<ContentId> storedContents = new HashSet<>(); // only looked up
+    private final Set<ContentId> storedContents = new HashSet<>(); // never iterated
     private final Set<ContentId> changedContents = new LinkedHashSet<>();
-    private final Set<OriginLog> progress = new LinkedHashSet<>(); // possibly not persisted yet
+    private final Set<OriginLog> dirtyLogs = new LinkedHashSet<>(); // possibly not persisted yet
     private final List<Origin> removedOrigins = new ArrayList<>();
 
     StatePersister(StateStore store, String self) {
         this.store = store;
         this.self = self;
-        store.logs.setListeners(progress::add, removedOrigins::add);
+        store.logs.setListeners(dirtyLogs::add, removedOrigins::add);
     }
 
     void onReplaced(StateKey key, Entry before, Entry after) {
@@ -36,13 +36,13 @@ final class StatePersister {
                 && !after.isTombstone()
                 && after.context().size() < before.context().size()) return;
         if (key.isShared()) {
-            touch(after);
-            touch(before);
+            markContentsChanged(after);
+            markContentsChanged(before);
         }
         if (isPersistent(key)) changed.add(key);
     }
 
-    private void touch(Entry entry) {
+    private void markContentsChanged(Entry entry) {
         for (Sibling sibling : entry.siblings()) {
             ContentId id = sibling.value().id();
             if (id != null) changedContents.add(id);
@@ -59,7 +59,7 @@ final class StatePersister {
             if (loader.isIntact()) log.markStored();
             else {
                 log.storedComplete = -1; // the persisted progress is too high
-                store.logs.changed(log);
+                store.logs.onLogChanged(log);
             }
         }
     }
@@ -76,7 +76,7 @@ final class StatePersister {
         }
         changedContents.clear();
         for (StateKey key : changed) records.add(recordOf(key).get());
-        progress.removeIf(log -> {
+        dirtyLogs.removeIf(log -> {
             if (!log.origin.shared() || log.isStored()) return true;
             // The disk keeps the unpruned vectors until one of their entries changes.
             if (log.storedComplete == log.complete && changed.isEmpty()) return false;
@@ -114,14 +114,14 @@ final class StatePersister {
     }
 
     private Supplier<StorageRecord> recordOf(StateKey key) {
-        Entry known = store.known(key);
+        Entry merged = store.getMerged(key);
         Entry visible = store.entries().getOrDefault(key, Entry.ABSENT);
         return () -> {
             byte[] value = null;
-            if (key.isShared() && !known.equals(Entry.ABSENT))
-                value = StorageCodec.value(new Saved(key, known, visible));
-            else if (!key.isShared() && known.hasValue())
-                value = known.latest().value().bytes();
+            if (key.isShared() && !merged.equals(Entry.ABSENT))
+                value = StorageCodec.value(new Saved(key, merged, visible));
+            else if (!key.isShared() && merged.hasValue())
+                value = merged.latest().value().bytes();
             return new StorageRecord(StorageCodec.key(key), value);
         };
     }

@@ -76,8 +76,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     private @Nullable StateLoader loader; // until the last batch has arrived
     private @Nullable StatePersister persister;
 
-    Origin nodeState;
-    Origin shared;
+    Origin nodeStateOrigin;
+    Origin sharedOrigin;
     final ReplicaMembers members = new ReplicaMembers();
 
     boolean isJoining; // this node has not reached the cluster yet
@@ -85,9 +85,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     int datagramBytes;
     private List<Effect<StateMessage>> effects = new ArrayList<>();
     private boolean started;
-    private boolean hasWritten; // during this input
+    private boolean hasWritten; // whether the current input caused a local write
     private long exchangeUntilNanos;
-    private long refutedNanos = Long.MIN_VALUE / 2; // when this node last refuted a false version
+    private long refutedNanos = Long.MIN_VALUE / 2; // when this node last refuted a forged version
     private long refuteBackoffNanos;
     private long sentBytes;
 
@@ -107,8 +107,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         this.store = store;
         this.settings = settings;
         this.random = random;
-        nodeState = new Origin(name, generation, false);
-        shared = new Origin(name, generation, true);
+        nodeStateOrigin = new Origin(name, generation, false);
+        sharedOrigin = new Origin(name, generation, true);
         budget = new ByteBudget(settings.bytesPerSecond(), settings.intervalNanos());
         flow = new FlowControl(settings.updatesPerSecond(), settings.intervalNanos());
         scuttlebutt = new Scuttlebutt(this);
@@ -125,7 +125,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     /** Publishes {@link StateEvent.Persist} events from now on. */
     public void enablePersistence() {
-        persister = new StatePersister(store, nodeState.node());
+        persister = new StatePersister(store, nodeStateOrigin.node());
     }
 
     /**
@@ -172,7 +172,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
             default -> {} // updates lost on a failed stream are requested again
         }
         tick();
-        if (store.repeatDeletes(shared)) onLocalWrite(shared);
+        if (store.repeatDeletes(sharedOrigin)) onLocalWrite(sharedOrigin);
         if (hasWritten) continueExchanges(deltas.broadcast());
         hasWritten = false;
         changes.publish();
@@ -183,9 +183,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     private void onCommand(long id, StateCommand command) {
         switch (command) {
             case StateCommand.Write write -> writes.submit(id, write);
-            case StateCommand.Increment count -> writes.submit(id, count);
+            case StateCommand.Increment increment -> writes.submit(id, increment);
             case StateCommand.AwaitReplication(StateKey key, long runId, long version, int replicas) -> {
-                Origin origin = key.isShared() ? Origin.writer(runId) : new Origin(nodeState.node(), runId, false);
+                Origin origin = key.isShared() ? Origin.writer(runId) : new Origin(nodeStateOrigin.node(), runId, false);
                 stability.addWait(id, new LocalWrite(key, origin, version), replicas);
             }
             case StateCommand.TrackConvergence() -> {
@@ -219,13 +219,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     private void restore(StateCommand.Restore batch) {
         if (!store.entries().isEmpty() || !store.pending.isEmpty())
             throw new IllegalArgumentException("state can only be restored into an empty store");
-        StateLoader activeLoader = loader == null ? new StateLoader(nodeState.node()) : loader;
+        StateLoader activeLoader = loader == null ? new StateLoader(nodeStateOrigin.node()) : loader;
         loader = batch.more() ? activeLoader : null;
         activeLoader.add(batch.items(), batch.intact());
         if (batch.more()) return;
         // All of it is already persisted, and the reconciliation ids are built later.
         store.listener = (key, before, after) -> lwwTombstones.onReplaced(key, after);
-        activeLoader.fill(store, nodeState);
+        activeLoader.fill(store, nodeStateOrigin);
         store.listener = this::onReplaced;
         reconciliation.onRestored();
         if (persister != null) persister.onRestored(activeLoader);
@@ -299,8 +299,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         for (OriginLog log : store.logs.all()) {
             if (!deltas.isStuck(log)) continue;
             if (log.ended && lwwTombstones.isGraceOver(log.changedNanos)) {
-                log.markComplete(Math.max(log.last(), log.need));
-                store.logs.changed(log);
+                log.markComplete(Math.max(log.lastVersion(), log.requiredVersion));
+                store.logs.onLogChanged(log);
                 onRemoteUpdate();
                 continue;
             }
@@ -348,7 +348,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     }
 
     private void updateMembers(MemberSnapshot snapshot, Member self) {
-        if (self.generation() > nodeState.runId()) onNewGeneration(self.generation());
+        if (self.generation() > nodeStateOrigin.runId()) onNewGeneration(self.generation());
         members.update(snapshot, self);
         scuttlebutt.onMembersChanged();
         for (Origin origin : List.copyOf(store.origins())) {
@@ -367,21 +367,21 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
      * the new origins.
      */
     private void onNewGeneration(long generation) {
-        Origin before = nodeState;
-        List<Map.Entry<StateKey, Value>> own = new ArrayList<>();
+        Origin before = nodeStateOrigin;
+        List<Map.Entry<StateKey, Value>> localValues = new ArrayList<>();
         Namespaces.nodeStateOf(store, before.node()).forEach((key, entry) -> {
-            if (entry.hasValue()) own.add(Map.entry(key, entry.latest().value()));
+            if (entry.hasValue()) localValues.add(Map.entry(key, entry.latest().value()));
         });
         store.detach(before);
-        nodeState = new Origin(before.node(), generation, false);
-        Origin written = shared;
-        shared = new Origin(before.node(), generation, true);
-        store.renumber(written, shared);
-        for (Saved saved : store.renumberNodeState(nodeState, own))
-            store.replace(saved.key(), store.known(saved.key()), saved.known());
+        nodeStateOrigin = new Origin(before.node(), generation, false);
+        Origin oldSharedOrigin = sharedOrigin;
+        sharedOrigin = new Origin(before.node(), generation, true);
+        store.renumber(oldSharedOrigin, sharedOrigin);
+        for (Saved saved : store.renumberNodeState(nodeStateOrigin, localValues))
+            store.replace(saved.key(), store.getMerged(saved.key()), saved.merged());
         stability.onNewOrigins(before);
-        if (!own.isEmpty()) onLocalWrite(nodeState);
-        if (store.visibleVersion(shared) > 0) onLocalWrite(shared);
+        if (!localValues.isEmpty()) onLocalWrite(nodeStateOrigin);
+        if (store.visibleVersion(sharedOrigin) > 0) onLocalWrite(sharedOrigin);
     }
 
     /**
@@ -389,10 +389,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
      * them, or all nodes would ignore its next writes. Repeated claims are handled with backoff.
      */
     boolean refuteIfForged(long origin, long version) {
-        Origin own = origin == nodeState.hash() ? nodeState : shared;
-        if (origin != own.hash()) return false;
-        OriginLog log = store.logs.get(own);
-        if (version <= (log == null ? 0 : log.clock)) return false;
+        Origin localOrigin = origin == nodeStateOrigin.hash() ? nodeStateOrigin : sharedOrigin;
+        if (origin != localOrigin.hash()) return false;
+        OriginLog log = store.logs.get(localOrigin);
+        if (version <= (log == null ? 0 : log.maxVersion)) return false;
         if (nowNanos - refutedNanos < refuteBackoffNanos) return true;
         boolean repeated = nowNanos - refutedNanos < 8 * Math.max(refuteBackoffNanos, settings.intervalNanos());
         refuteBackoffNanos =
@@ -401,8 +401,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         if (version > MAX_REFUTED_VERSION) {
             effects.add(new Effect.NewGeneration<>()); // too few versions are left above it
         } else {
-            store.renumber(own, version);
-            onLocalWrite(own);
+            store.renumber(localOrigin, version);
+            onLocalWrite(localOrigin);
         }
         return true;
     }
@@ -504,12 +504,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     /** Returns the origin of this node's node state. */
     public Origin nodeStateOrigin() {
-        return nodeState;
+        return nodeStateOrigin;
     }
 
     /** Returns the origin of this node's writes to shared entries. */
     public Origin sharedOrigin() {
-        return shared;
+        return sharedOrigin;
     }
 
     /** Returns how many members are known to have this node's writes. */

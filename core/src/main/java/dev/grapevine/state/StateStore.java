@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * overwrote. A tombstone is collected only after everything that it deleted is complete. So a completed update that is
  * absent was overwritten, and stale copies of it are ignored ({@link Entry#merge}). A store completes more in only two
  * ways: by reading another store's slots in order, provided it has completed what that store has collected ({@link
- * Segment}, {@link OriginLog}), or by a full reconciliation ({@link #reset}).
+ * Segment}, {@link OriginLog}), or by a full reconciliation ({@link #reconcile}).
  *
  * <p>Entries with equal version vectors have equal values. A stale copy that also carries a new write, from a node that
  * was unreachable, would break that: the store ignores its old value, but the tombstone that explains why was
@@ -37,13 +37,13 @@ public final class StateStore {
     final VisibleEntries visible = new VisibleEntries();
     final OriginLogRegistry logs = new OriginLogRegistry();
     final LargeValueStore largeValues = new LargeValueStore();
-    final TreeMap<StateKey, Entry> pending = new TreeMap<>(); // known, but waiting for the bytes of large values
+    final TreeMap<StateKey, Entry> pending = new TreeMap<>(); // merged, but not visible until the bytes of their large values arrive
     final TombstoneCollector collector;
     Listener listener = (key, before, after) -> {};
-    private final TreeSet<StateKey> unexplained =
-            new TreeSet<>(); // their version vector lacks the write that replaced a value
+    private final TreeSet<StateKey> deletesToRepeat =
+            new TreeSet<>(); // keys whose version vector lacks the write that replaced a value
 
-    /** Notified of each change to a key's known entry, and again when that becomes visible. */
+    /** Notified of each change to a key's merged entry, and again when that becomes visible. */
     @FunctionalInterface
     interface Listener {
         /** Handles a change; {@link Entry#ABSENT} stands for no entry. */
@@ -105,10 +105,10 @@ public final class StateStore {
         return logs.origins();
     }
 
-    // ---- known state ----
+    // ---- merged state ----
 
-    /** Returns the known state of a key, visible or not; {@link Entry#ABSENT} for nothing. */
-    Entry known(StateKey key) {
+    /** Returns the merged entry of a key, even if it is not visible yet; {@link Entry#ABSENT} if there is none. */
+    Entry getMerged(StateKey key) {
         Entry waiting = pending.isEmpty() ? null : pending.get(key);
         return waiting == null ? visible.get(key) : waiting;
     }
@@ -120,39 +120,39 @@ public final class StateStore {
 
     // ---- local writes ----
 
-    /** Writes a value. Returns the version. */
-    long put(Origin own, StateKey key, @Nullable VersionVector seen, Value value, long timestamp) {
-        VersionVector vector = seen == null ? visible.get(key).context() : seen;
-        Sibling sibling = new Sibling(own, next(own), timestamp, value);
-        return write(own, key, entry -> entry.afterWrite(vector, sibling));
+    /** Writes a value and returns its version. A null {@code context} overwrites all visible values. */
+    long put(Origin localOrigin, StateKey key, @Nullable VersionVector context, Value value, long timestamp) {
+        VersionVector vector = context == null ? visible.get(key).context() : context;
+        Sibling sibling = new Sibling(localOrigin, nextVersion(localOrigin), timestamp, value);
+        return write(localOrigin, key, entry -> entry.afterWrite(vector, sibling));
     }
 
     /**
      * Assigns new versions to the node state of an earlier process. The caller must add the result to this store. Other
      * nodes show the old state until they have all of the new.
      */
-    List<Saved> renumberNodeState(Origin own, List<Map.Entry<StateKey, Value>> nodeState) {
+    List<Saved> renumberNodeState(Origin localOrigin, List<Map.Entry<StateKey, Value>> nodeState) {
         if (nodeState.isEmpty()) return List.of();
-        OriginLog log = logs.of(own);
-        long before = log.clock;
+        OriginLog log = logs.of(localOrigin);
+        long before = log.maxVersion;
         log.markComplete(before + nodeState.size());
-        log.need = log.clock;
+        log.requiredVersion = log.maxVersion;
         nodeState.sort((first, second) -> first.getKey().compareTo(second.getKey())); // usually already sorted
         List<Saved> numbered = new ArrayList<>(nodeState.size());
         nodeState.forEach(item -> {
-            Entry entry = Entry.ofSingleWrite(new Sibling(own, before + numbered.size() + 1, 0, item.getValue()));
+            Entry entry = Entry.ofSingleWrite(new Sibling(localOrigin, before + numbered.size() + 1, 0, item.getValue()));
             numbered.add(new Saved(item.getKey(), entry, entry));
         });
         return numbered;
     }
 
     /** Deletes a value. Returns the version, or 0 if there was nothing to delete. */
-    long remove(Origin own, StateKey key, @Nullable VersionVector seen) {
+    long remove(Origin localOrigin, StateKey key, @Nullable VersionVector context) {
         Entry current = visible.get(key);
         if (current.isTombstone()) return 0;
-        VersionVector vector = seen == null ? current.context() : seen;
-        long version = next(own);
-        return write(own, key, entry -> entry.afterDelete(vector, own, version));
+        VersionVector vector = context == null ? current.context() : context;
+        long version = nextVersion(localOrigin);
+        return write(localOrigin, key, entry -> entry.afterDelete(vector, localOrigin, version));
     }
 
     /**
@@ -160,12 +160,12 @@ public final class StateStore {
      *
      * @return the version of the delete
      */
-    long deleteLost(Origin own, StateKey key) {
-        Entry known = known(key);
-        List<Sibling> available = new ArrayList<>(known.siblings());
+    long deleteLost(Origin localOrigin, StateKey key) {
+        Entry merged = getMerged(key);
+        List<Sibling> available = new ArrayList<>(merged.siblings());
         available.removeIf(sibling -> !sibling.value().isPresent());
-        Entry after = new Entry(known.context().with(own, next(own)), List.copyOf(available));
-        return write(own, key, entry -> after);
+        Entry after = new Entry(merged.context().with(localOrigin, nextVersion(localOrigin)), List.copyOf(available));
+        return write(localOrigin, key, entry -> after);
     }
 
     /**
@@ -173,54 +173,59 @@ public final class StateStore {
      *
      * @return whether there were any
      */
-    boolean repeatDeletes(Origin own) {
-        if (unexplained.isEmpty()) return false;
+    boolean repeatDeletes(Origin localOrigin) {
+        if (deletesToRepeat.isEmpty()) return false;
         boolean any = false;
-        for (StateKey key : unexplained) {
-            if (known(key).equals(Entry.ABSENT)) continue;
-            long version = next(own);
-            write(own, key, entry -> entry.with(own, version));
+        for (StateKey key : deletesToRepeat) {
+            if (getMerged(key).equals(Entry.ABSENT)) continue;
+            long version = nextVersion(localOrigin);
+            write(localOrigin, key, entry -> entry.with(localOrigin, version));
             any = true;
         }
-        unexplained.clear();
+        deletesToRepeat.clear();
         return any;
     }
 
-    /** Renumbers the values of {@code own} above {@code version}, which peers falsely believe this node has written. */
-    void renumber(Origin own, long version) {
-        OriginLog log = logs.of(own);
-        log.read(version, 0);
-        logs.changed(log);
-        renumber(own, own);
+    /**
+     * Renumbers the values of {@code localOrigin} above {@code version}, which peers falsely believe this node has
+     * written.
+     */
+    void renumber(Origin localOrigin, long version) {
+        OriginLog log = logs.of(localOrigin);
+        log.advance(version, 0);
+        logs.onLogChanged(log);
+        renumber(localOrigin, localOrigin);
     }
 
-    /** Renumbers the values of {@code before}, another origin of this node, as new versions of {@code own}. */
-    void renumber(Origin before, Origin own) {
-        OriginLog log = logs.get(before);
+    /**
+     * Renumbers the values of {@code oldOrigin}, another origin of this node, as new versions of {@code localOrigin}.
+     */
+    void renumber(Origin oldOrigin, Origin localOrigin) {
+        OriginLog log = logs.get(oldOrigin);
         if (log == null) return;
         for (StateKey key : List.copyOf(log.keys())) {
-            long next = next(own);
-            write(own, key, entry -> entry.renumbered(before, own, next));
+            long next = nextVersion(localOrigin);
+            write(localOrigin, key, entry -> entry.renumbered(oldOrigin, localOrigin, next));
         }
     }
 
-    private long next(Origin own) {
-        return logs.of(own).clock + 1;
+    private long nextVersion(Origin localOrigin) {
+        return logs.of(localOrigin).maxVersion + 1;
     }
 
-    private long write(Origin own, StateKey key, UnaryOperator<Entry> change) {
-        Entry before = known(key);
+    private long write(Origin localOrigin, StateKey key, UnaryOperator<Entry> change) {
+        Entry before = getMerged(key);
         Entry current = visible.get(key);
         Entry after = change.apply(before);
         replace(key, before, after);
-        OriginLog log = logs.of(own);
+        OriginLog log = logs.of(localOrigin);
         if (pending.containsKey(key)) { // read-your-writes
             log.release(key);
             visible.put(key, change.apply(current));
         }
-        long version = after.context().get(own);
-        log.read(version, 0);
-        logs.changed(log);
+        long version = after.context().get(localOrigin);
+        log.advance(version, 0);
+        logs.onLogChanged(log);
         return version;
     }
 
@@ -229,52 +234,52 @@ public final class StateStore {
     /**
      * Merges a segment of another store's updates, even if earlier ones are missing.
      *
-     * @param earlier the keys in earlier segments of the same message
+     * @param keysInMessage the keys in earlier segments of the same message
      */
-    void apply(Segment segment, Set<StateKey> earlier) {
+    void apply(Segment segment, Set<StateKey> keysInMessage) {
         OriginLog log = logs.of(segment.origin());
         if (segment.collected() > log.complete) return;
         long to = segment.to();
-        long need = segment.need();
+        long requiredVersion = segment.requiredVersion();
         for (Segment.Item item : segment.items()) {
             Entry entry = item.entry();
             if (entry != null) {
-                earlier.add(item.key());
+                keysInMessage.add(item.key());
                 merge(item.key(), entry); // even if it was read before: later segments may refer to it
-            } else if (item.version() > log.clock && !earlier.contains(item.key())) {
+            } else if (item.version() > log.maxVersion && !keysInMessage.contains(item.key())) {
                 // The segment that carried this entry was ignored. The entry may have overwritten anything that is
                 // missing up to here.
                 to = Math.min(to, item.version() - 1);
-                need = Math.max(
-                        need, Math.max(segment.to(), segment.items().getLast().version()));
+                requiredVersion = Math.max(
+                        requiredVersion, Math.max(segment.to(), segment.items().getLast().version()));
             }
         }
-        log.read(segment.from(), to, need);
-        logs.changed(log);
+        log.advance(segment.from(), to, requiredVersion);
+        logs.onLogChanged(log);
     }
 
     /** Merges another store's state of a key. */
     void merge(StateKey key, Entry remote) {
         if (remote.context().isCoveredBy(this::isCompleted))
             return; // a stale copy: everything in it is known or was overwritten
-        Entry before = known(key);
+        Entry before = getMerged(key);
         Entry after = before.merge(remote, this::isCompleted);
         if (!after.equals(before)) replace(key, before, remote, after);
     }
 
     private void replace(StateKey key, Entry before, Entry remote, Entry after) {
-        if (key.isShared() && after.hasUnexplainedLoss(before, remote))
-            unexplained.add(key); // node state has a single writer
+        if (key.isShared() && after.droppedUncoveredSibling(before, remote))
+            deletesToRepeat.add(key); // node state has a single writer
         replace(key, before, after);
     }
 
-    /** Replaces a key's known entry, and makes it visible if all its bytes are available. */
-    void replace(StateKey key, Entry before, Entry known) {
-        for (Sibling sibling : known.siblings()) {
+    /** Replaces a key's merged entry, and makes it visible if all its bytes are available. */
+    void replace(StateKey key, Entry before, Entry merged) {
+        for (Sibling sibling : merged.siblings()) {
             ContentId id = sibling.value().id();
             if (id != null && sibling.value().isPresent()) onValueArrived(id, sibling.value());
         }
-        Entry after = largeValues.filled(known);
+        Entry after = largeValues.withLoadedValues(merged);
         largeValues.onReplaced(key, before, after);
         boolean isComplete = after.isComplete();
         visible.markCurrent(key);
@@ -285,31 +290,31 @@ public final class StateStore {
             OriginLog log = logs.of(vector.origin(i));
             if (!isComplete) log.hold(key);
             log.move(key, old, vector.version(i));
-            logs.changed(log);
+            logs.onLogChanged(log);
         }
         collector.onChanged(key, after);
         if (isComplete && !pending.containsKey(key)) visible.put(key, after);
         else pending.put(key, after);
         listener.onReplaced(key, before, after);
-        if (isComplete) revealIfComplete(key, after);
+        if (isComplete) makeVisibleIfComplete(key, after);
     }
 
     /** Stores the bytes of a large value and makes the entries that waited for it visible. */
     void onValueArrived(ContentId id, Value value) {
         if (!largeValues.onArrived(id, value)) return;
         for (Map.Entry<StateKey, Entry> waiting : List.copyOf(pending.entrySet())) {
-            Entry filled = largeValues.filled(waiting.getValue());
+            Entry filled = largeValues.withLoadedValues(waiting.getValue());
             pending.put(waiting.getKey(), filled);
-            revealIfComplete(waiting.getKey(), filled);
+            makeVisibleIfComplete(waiting.getKey(), filled);
         }
     }
 
     // Makes a key visible if all its bytes are here.
-    private void revealIfComplete(StateKey key, Entry known) {
-        if (!known.isComplete() || pending.remove(key) == null) return;
+    private void makeVisibleIfComplete(StateKey key, Entry merged) {
+        if (!merged.isComplete() || pending.remove(key) == null) return;
         logs.release(key);
-        visible.put(key, known);
-        listener.onReplaced(key, known, known);
+        visible.put(key, merged);
+        listener.onReplaced(key, merged, merged);
     }
 
     // ---- garbage collection ----
@@ -322,13 +327,13 @@ public final class StateStore {
             if (log == null) continue;
             log.move(key, vector.version(i), after.context().get(log.origin));
             log.collected = Math.max(log.collected, vector.version(i));
-            logs.changed(log);
+            logs.onLogChanged(log);
         }
-        collectKnown(key, before, after);
+        collectMerged(key, before, after);
         visible.put(key, after);
     }
 
-    private void collectKnown(StateKey key, Entry before, Entry after) {
+    private void collectMerged(StateKey key, Entry before, Entry after) {
         largeValues.onReplaced(key, before, after);
         collector.onChanged(key, after);
         if (pending.remove(key) != null) logs.release(key);
@@ -343,7 +348,7 @@ public final class StateStore {
         OriginLog log = logs.remove(origin);
         if (log == null) return;
         for (StateKey key : new TreeSet<>(log.keys())) {
-            collectKnown(key, known(key), Entry.ABSENT);
+            collectMerged(key, getMerged(key), Entry.ABSENT);
             visible.inherit(key);
         }
     }
@@ -351,15 +356,16 @@ public final class StateStore {
     // ---- full reconciliation ----
 
     /**
-     * Merges one entry of a store that had completed {@code cut}. A local value that {@code cut} covers and that store
-     * lacks was overwritten there. A value outside {@code cut} is unknown to that store and stays.
+     * Reconciles one key with a remote store that had completed the versions in {@code remoteCompleted}. A local value
+     * that those versions cover and the remote store lacks was overwritten there. Any other local value is unknown to
+     * that store and stays.
      */
-    void reset(StateKey key, Entry remote, VersionVector cut) {
-        Entry before = known(key);
-        Entry after = before.without(remote, cut).merge(remote, this::isCompleted);
+    void reconcile(StateKey key, Entry remote, VersionVector remoteCompleted) {
+        Entry before = getMerged(key);
+        Entry after = before.withoutOverwritten(remote, remoteCompleted).merge(remote, this::isCompleted);
         if (remote.equals(Entry.ABSENT)
                 && after.isTombstone()
-                && after.context().isCoveredBy(cut::covers)) {
+                && after.context().isCoveredBy(remoteCompleted::covers)) {
             if (!before.equals(Entry.ABSENT)) collect(key, before, Entry.ABSENT);
             return;
         }
@@ -370,14 +376,14 @@ public final class StateStore {
         if (!after.equals(before) && !wasCollected) replace(key, before, remote, after);
     }
 
-    /** Adopts the other store's progress, after all differing entries went through {@link #reset}. */
-    void finishReset(VersionVector completed, VersionVector collected) {
+    /** Adopts the other store's progress, after all differing entries went through {@link #reconcile}. */
+    void finishReconciliation(VersionVector completed, VersionVector collected) {
         for (int i = 0; i < completed.size(); i++) {
             OriginLog log = logs.of(completed.origin(i));
             for (StateKey key : pending.keySet()) log.hold(key); // they may show values that have since been deleted
             log.markComplete(completed.version(i));
             log.collected = Math.max(log.collected, collected.get(completed.origin(i)));
-            logs.changed(log);
+            logs.onLogChanged(log);
         }
     }
 }

@@ -80,11 +80,11 @@ final class StorageCodec {
     }
 
     static byte[] value(Saved item) {
-        Sibling single = item.known().singleWrite();
+        Sibling single = item.merged().singleWrite();
         if (single != null && single.value().isSmall()) return singleWrite(single);
         Fields out = Fields.growingWriter();
-        item.known().visitFields(out, item.key());
-        if (item.known().isComplete() || item.visible().equals(Entry.ABSENT)) return out.toByteArray();
+        item.merged().visitFields(out, item.key());
+        if (item.merged().isComplete() || item.visible().equals(Entry.ABSENT)) return out.toByteArray();
         Fields visibleOut = Fields.growingWriter(); // interning restarts
         item.visible().visitFields(visibleOut, item.key());
         for (Sibling sibling : item.visible().siblings())
@@ -101,22 +101,22 @@ final class StorageCodec {
      * @throws MalformedPacketException if the bytes are corrupt
      */
     static Saved entry(byte[] key, byte[] value, Saved previous) {
-        StateKey name = name(key, previous.key().namespace());
+        StateKey name = decodeKey(key, previous.key().namespace());
         if (value.length > 0 && value[0] == 0) {
             Entry single =
-                    Entry.ofSingleWrite(singleWrite(value, previous.known().context()));
+                    Entry.ofSingleWrite(singleWrite(value, previous.merged().context()));
             return new Saved(name, single, single);
         }
         ByteBuffer from = ByteBuffer.wrap(value);
-        Entry known = previous.known().visitFields(Fields.reader(from), name);
-        Entry visible = known.isComplete() ? known : Entry.ABSENT;
-        if (from.hasRemaining() && !known.isComplete())
+        Entry merged = previous.merged().visitFields(Fields.reader(from), name);
+        Entry visible = merged.isComplete() ? merged : Entry.ABSENT;
+        if (from.hasRemaining() && !merged.isComplete())
             visible = Entry.ABSENT
                     .visitFields(Fields.reader(from), name)
-                    .filled(id -> Value.stored(id, Wire.bytes(from, Value.MAX_BYTES)));
+                    .withLoadedValues(id -> Value.stored(id, Wire.bytes(from, Value.MAX_BYTES)));
         if (from.hasRemaining() || !visible.isComplete())
             throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
-        return new Saved(name, known, visible);
+        return new Saved(name, merged, visible);
     }
 
     private static byte[] singleWrite(Sibling single) {
@@ -130,10 +130,10 @@ final class StorageCodec {
         return out.put(value).array();
     }
 
-    // Decodes a key. This and the next three methods do most of the work of loading while the JVM is cold; avoiding a
-    // buffer makes them twice as fast.
+    // Decodes a key. This and the next three methods dominate load time while the JVM is cold; avoiding a buffer makes
+    // them twice as fast.
 
-    private static StateKey name(byte[] key, String previousNamespace) {
+    private static StateKey decodeKey(byte[] key, String previousNamespace) {
         try {
             int namespaceAt = varintEnd(key, 1);
             int nameLength = namespaceAt + (int) varint(key, 1, namespaceAt);
@@ -168,15 +168,15 @@ final class StorageCodec {
 
     /** Returns the offset after the varint at {@code from}. */
     private static int varintEnd(byte[] bytes, int from) {
-        int at = from;
-        while (at < bytes.length && bytes[at] < 0) at++;
-        if (at >= bytes.length) throw new MalformedPacketException(Reason.TRUNCATED, from);
-        return at + 1;
+        int offset = from;
+        while (offset < bytes.length && bytes[offset] < 0) offset++;
+        if (offset >= bytes.length) throw new MalformedPacketException(Reason.TRUNCATED, from);
+        return offset + 1;
     }
 
     private static long varint(byte[] bytes, int from, int end) {
         long number = 0;
-        for (int at = end - 1; at >= from; at--) number = number << 7 | bytes[at] & 0x7F;
+        for (int offset = end - 1; offset >= from; offset--) number = number << 7 | bytes[offset] & 0x7F;
         return number;
     }
 }

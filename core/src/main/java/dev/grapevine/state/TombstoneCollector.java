@@ -15,7 +15,7 @@ final class TombstoneCollector {
 
     private final StateStore store;
     private final int spareOrigins;
-    private final TreeSet<StateKey> keys = new TreeSet<>();
+    private final TreeSet<StateKey> candidates = new TreeSet<>();
 
     TombstoneCollector(StateStore store, int spareOrigins) {
         this.store = store;
@@ -23,17 +23,17 @@ final class TombstoneCollector {
     }
 
     boolean isEmpty() {
-        return keys.isEmpty();
+        return candidates.isEmpty();
     }
 
     int tombstones() {
-        return (int) keys.stream().filter(key -> store.known(key).isTombstone()).count();
+        return (int) candidates.stream().filter(key -> store.getMerged(key).isTombstone()).count();
     }
 
     /** Updates the candidates after a key's entry changed. */
-    void onChanged(StateKey key, Entry known) {
-        if (isCollectable(known)) keys.add(key);
-        else if (!keys.isEmpty()) keys.remove(key);
+    void onChanged(StateKey key, Entry entry) {
+        if (isCollectable(entry)) candidates.add(key);
+        else if (!candidates.isEmpty()) candidates.remove(key);
     }
 
     private boolean isCollectable(Entry entry) {
@@ -50,27 +50,27 @@ final class TombstoneCollector {
     void onMembersChanged(ReplicaMembers members) {
         for (OriginLog log :
                 store.logs.updateEnded(members.writers(), origin -> origin.shared() && members.hasEnded(origin)))
-            for (StateKey key : log.keys()) if (isCollectable(store.known(key))) keys.add(key);
+            for (StateKey key : log.keys()) if (isCollectable(store.getMerged(key))) candidates.add(key);
     }
 
     /**
      * Returns the versions that every member must have seen before the current candidates can be collected. Skips
      * entries that this store has not seen completely, so that they do not delay the others.
      */
-    VersionVector cut(int maxOrigins) {
-        VersionVector cut = VersionVector.EMPTY;
-        for (StateKey key : keys) {
-            VersionVector vector = store.known(key).context();
+    VersionVector requiredVersions(int maxOrigins) {
+        VersionVector required = VersionVector.EMPTY;
+        for (StateKey key : candidates) {
+            VersionVector vector = store.getMerged(key).context();
             if (!store.hasSeen(vector)) continue;
-            if (cut.size() + vector.size() > maxOrigins && cut.size() > 0) break;
-            cut = cut.join(vector);
+            if (required.size() + vector.size() > maxOrigins && required.size() > 0) break;
+            required = required.join(vector);
         }
-        return cut;
+        return required;
     }
 
-    /** Collects the candidates within {@code cut}, which every member in the view has seen. Returns their number. */
-    int collect(VersionVector cut) {
-        return collectMatching(vector -> vector.isCoveredBy(cut::covers));
+    /** Collects the candidates covered by {@code stable}, which every live member has seen. Returns their number. */
+    int collect(VersionVector stable) {
+        return collectMatching(vector -> vector.isCoveredBy(stable::covers));
     }
 
     /**
@@ -84,8 +84,8 @@ final class TombstoneCollector {
 
     private int collectMatching(Predicate<VersionVector> filter) {
         int collected = 0;
-        for (StateKey key : List.copyOf(keys)) {
-            Entry before = store.known(key);
+        for (StateKey key : List.copyOf(candidates)) {
+            Entry before = store.getMerged(key);
             if (!filter.test(before.context()) || !store.hasSeen(before.context())) continue;
             if (store.pending.containsKey(key) && !before.isTombstone()) continue;
             collected++;

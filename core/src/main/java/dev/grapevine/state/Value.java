@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The bytes of one value. The update of a large value carries only its id; the bytes follow in chunks. */
 public final class Value implements Recordable {
-    /** Largest value, bytes. */
+    /** Maximum size of a value in bytes. */
     public static final int MAX_BYTES = 16 << 20;
 
     /** Larger values are transferred separately from their update. */
@@ -65,15 +65,15 @@ public final class Value implements Recordable {
 
     /** Returns the bytes, which must not be modified; empty while {@link #isPresent} is false. */
     public byte[] bytes() {
-        byte[] known = bytes;
-        return known == null ? NONE : known;
+        byte[] current = bytes;
+        return current == null ? NONE : current;
     }
 
     /** Returns the bytes of a large value, to send them to others. */
     Content content() {
-        Content known = content;
-        if (known == null) content = known = Content.of(bytes());
-        return known;
+        Content current = content;
+        if (current == null) content = current = Content.of(bytes());
+        return current;
     }
 
     @Override

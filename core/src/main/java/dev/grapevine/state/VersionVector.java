@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 public final class VersionVector implements Recordable {
     public static final VersionVector EMPTY = new VersionVector(new Origin[0], new long[0]);
 
-    private static final Origin ANY = Origin.writer(0);
+    private static final Origin PLACEHOLDER_ORIGIN = Origin.writer(0);
 
     private final Origin[] origins; // ascending
     private final long[] versions;
@@ -69,7 +69,7 @@ public final class VersionVector implements Recordable {
         f.require(2L * size);
         VersionVector visited = f.isReading() ? new VersionVector(new Origin[size], new long[size]) : this;
         for (int i = 0; i < size; i++) {
-            Origin origin = (i < origins.length ? origins[i] : ANY).visitFields(f);
+            Origin origin = (i < origins.length ? origins[i] : PLACEHOLDER_ORIGIN).visitFields(f);
             long version = f.varint(f.isReading() ? 0 : versions[i], 1, Origin.MAX_VERSION);
             if (!f.isReading()) continue;
             f.check(i == 0 || visited.origins[i - 1].compareTo(origin) < 0);
@@ -104,8 +104,8 @@ public final class VersionVector implements Recordable {
 
     /** Returns the newest version seen of {@code origin}, 0 if none. */
     public long get(Origin origin) {
-        int at = Arrays.binarySearch(origins, origin);
-        return at < 0 ? 0 : versions[at];
+        int index = Arrays.binarySearch(origins, origin);
+        return index < 0 ? 0 : versions[index];
     }
 
     /** Returns whether this vector covers update {@code version} of {@code origin}. */
@@ -121,14 +121,14 @@ public final class VersionVector implements Recordable {
 
     /** Returns this vector extended to cover {@code origin} up to {@code version}. */
     public VersionVector with(Origin origin, long version) {
-        int at = Arrays.binarySearch(origins, origin);
-        if (at >= 0) {
-            if (versions[at] >= version) return this;
+        int index = Arrays.binarySearch(origins, origin);
+        if (index >= 0) {
+            if (versions[index] >= version) return this;
             long[] changed = versions.clone();
-            changed[at] = version;
+            changed[index] = version;
             return new VersionVector(origins, changed);
         }
-        int to = -at - 1;
+        int to = -index - 1;
         Origin[] extended = new Origin[origins.length + 1];
         long[] changed = new long[versions.length + 1];
         System.arraycopy(origins, 0, extended, 0, to);

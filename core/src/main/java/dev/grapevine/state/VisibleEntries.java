@@ -17,11 +17,11 @@ final class VisibleEntries {
     private final TreeSet<StateKey> inherited = new TreeSet<>(); // node state of ended processes
     private List<Map.Entry<StateKey, Entry>> unhashed = List.of(); // loaded from disk
     private long contentHash; // excludes the unhashed entries
-    private int live;
+    private int keysWithValue;
 
     /** Returns the number of keys with a value. */
     int size() {
-        return live;
+        return keysWithValue;
     }
 
     long contentHash() {
@@ -53,7 +53,7 @@ final class VisibleEntries {
     void put(StateKey key, Entry after) {
         Entry before = after.equals(Entry.ABSENT) ? entries.remove(key) : entries.put(key, after);
         if (before == null) before = Entry.ABSENT;
-        if (before.hasValue() != after.hasValue()) live += after.hasValue() ? 1 : -1;
+        if (before.hasValue() != after.hasValue()) keysWithValue += after.hasValue() ? 1 : -1;
         if (before.siblings().equals(after.siblings())) return;
         contentHash ^= before.contentHash(key) ^ after.contentHash(key);
         changes.add(new Changed(key, before, after));
@@ -65,7 +65,7 @@ final class VisibleEntries {
         entries.clear();
         entries.putAll(new PresortedMap<>(loaded));
         entries.putAll(existing);
-        loaded.forEach(entry -> live += entry.getValue().hasValue() ? 1 : 0);
+        loaded.forEach(entry -> keysWithValue += entry.getValue().hasValue() ? 1 : 0);
         contentHash();
         unhashed = loaded;
     }

@@ -51,35 +51,35 @@ final class WriteQueue {
         else admit();
     }
 
-    void submit(long id, StateCommand.Increment count) {
-        StateKey key = CounterState.key(count.counter(), replica.nodeState.node());
-        if (count.delta() == Long.MIN_VALUE || Math.abs(count.delta()) > CounterState.MAX_STEP)
+    void submit(long id, StateCommand.Increment increment) {
+        StateKey key = CounterState.key(increment.counter(), replica.nodeStateOrigin.node());
+        if (increment.delta() == Long.MIN_VALUE || Math.abs(increment.delta()) > CounterState.MAX_DELTA)
             throw new IllegalArgumentException(
-                    "counter delta must be at most " + CounterState.MAX_STEP + " in magnitude: " + count.delta());
+                    "counter delta must be at most " + CounterState.MAX_DELTA + " in magnitude: " + increment.delta());
         QueuedWrite queued = enqueue(key, key);
         queued.ids.add(id);
-        queued.delta += count.delta();
+        queued.delta += increment.delta();
         queued.isIncrement = true;
         admit();
     }
 
-    private QueuedWrite enqueue(Object slot, StateKey key) {
+    private QueuedWrite enqueue(Object coalescingKey, StateKey key) {
         replica.flow.onWrite(replica.nowNanos);
-        if (queue.size() >= MAX_QUEUED && !queue.containsKey(slot))
+        if (queue.size() >= MAX_QUEUED && !queue.containsKey(coalescingKey))
             throw new IllegalArgumentException("write queue is full, the limit is " + MAX_QUEUED
-                    + ": reduce the write rate below " + Math.round(replica.flow.allowed()) + " per second");
-        return queue.computeIfAbsent(slot, absent -> new QueuedWrite(key));
+                    + ": reduce the write rate below " + Math.round(replica.flow.allowedRate()) + " per second");
+        return queue.computeIfAbsent(coalescingKey, absent -> new QueuedWrite(key));
     }
 
     private void check(StateKey key, byte @Nullable [] value) {
         StateStore store = replica.store;
         StateSettings settings = replica.settings;
-        if (!key.isShared() && !key.owner().equals(replica.nodeState.node()))
+        if (!key.isShared() && !key.owner().equals(replica.nodeStateOrigin.node()))
             throw new IllegalArgumentException("only " + key.owner() + " can change its own node state");
         if (value == null) return;
         Value.checkSize(value);
-        Entry known = store.get(key);
-        if ((known == null || !known.hasValue()) && store.size() >= settings.maxEntries())
+        Entry current = store.get(key);
+        if ((current == null || !current.hasValue()) && store.size() >= settings.maxEntries())
             throw new IllegalArgumentException(
                     "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
         long bytes = store.largeValues.bytes() + value.length;
@@ -92,7 +92,7 @@ final class WriteQueue {
     void admit() {
         while (!queue.isEmpty()) {
             if (!replica.flow.tryAcquire(replica.nowNanos)) {
-                replica.timers.set(StateReplica.Timer.ADMIT, replica.flow.nextNanos());
+                replica.timers.set(StateReplica.Timer.ADMIT, replica.flow.nextRetryNanos());
                 return;
             }
             apply(queue.pollFirstEntry().getValue());
@@ -100,10 +100,10 @@ final class WriteQueue {
     }
 
     private void apply(QueuedWrite write) {
-        Origin origin = write.key.isShared() ? replica.shared : replica.nodeState;
+        Origin origin = write.key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
         StateStore store = replica.store;
         byte[] value = write.isIncrement
-                ? CounterState.add(store.get(write.key), replica.nodeState.runId(), write.delta)
+                ? CounterState.add(store.get(write.key), replica.nodeStateOrigin.runId(), write.delta)
                 : write.value;
         long version = value == null && !write.timestamped
                 ? store.remove(origin, write.key, write.context)

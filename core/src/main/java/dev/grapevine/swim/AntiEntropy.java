@@ -14,7 +14,7 @@ import java.util.Arrays;
 final class AntiEntropy {
     private static final int MAX_SUMMARY = 120; // members per summary, to fit a packet
     private static final int MAX_PULL = 240; // 960 bytes, to fit a packet
-    private static final int MAX_SERVED = 64; // requests served per gossip interval
+    private static final int MAX_REQUESTS_PER_INTERVAL = 64;
     private static final int MAX_RESPONSE_BYTES = 11_200; // per response: eight packets
     private static final int CATCH_UP_PROBES = 12; // maximum probes in one catch-up burst
     private static final int FORCED_SYNC_INTERVALS = 10; // after this long, compare even while updates are spreading
@@ -22,7 +22,7 @@ final class AntiEntropy {
     private final MembershipContext context;
     private final MemberList memberList;
     private final Prober prober;
-    private long startedNanos = Long.MIN_VALUE / 2;
+    private long lastSyncNanos = Long.MIN_VALUE / 2;
     private int catchUpProbes; // remaining in the catch-up burst
     private long servedSinceNanos;
     private int served;
@@ -36,22 +36,22 @@ final class AntiEntropy {
     /** Handles a peer's digest. A mismatch may start a comparison. */
     void onDigest(Route from, int digest) {
         if (digest == context.digest()) {
-            onEqual();
+            onTablesEqual();
             return;
         }
-        long gossip = context.settings.gossipIntervalNanos();
-        long sinceSync = context.nowNanos - startedNanos;
+        long gossipIntervalNanos = context.settings.gossipIntervalNanos();
+        long sinceSyncNanos = context.nowNanos - lastSyncNanos;
         // Updates in flight explain a mismatch. Wait until they should have arrived.
-        long quiet = context.nowNanos - context.changedNanos;
+        long sinceChangeNanos = context.nowNanos - context.changedNanos;
         boolean isDue = isCatchingUp()
-                ? quiet >= gossip / 4 && sinceSync >= gossip / 4
-                : sinceSync >= context.settings.probeIntervalNanos() && quiet >= 2 * gossip && context.queue.isEmpty();
-        if (isDue || sinceSync >= FORCED_SYNC_INTERVALS * context.settings.probeIntervalNanos()) request(from);
+                ? sinceChangeNanos >= gossipIntervalNanos / 4 && sinceSyncNanos >= gossipIntervalNanos / 4
+                : sinceSyncNanos >= context.settings.probeIntervalNanos() && sinceChangeNanos >= 2 * gossipIntervalNanos && context.queue.isEmpty();
+        if (isDue || sinceSyncNanos >= FORCED_SYNC_INTERVALS * context.settings.probeIntervalNanos()) request(from);
     }
 
     /** Compares tables with a member that has just returned, even while other updates are spreading. */
     void onReturn(Route returned) {
-        if (context.nowNanos - startedNanos >= 2 * context.settings.gossipIntervalNanos()) request(returned);
+        if (context.nowNanos - lastSyncNanos >= 2 * context.settings.gossipIntervalNanos()) request(returned);
     }
 
     /** Handles this node's admission, after which it lacks all shared state. */
@@ -85,12 +85,12 @@ final class AntiEntropy {
     }
 
     /** Records that a peer's table equals ours. */
-    private void onEqual() {
+    private void onTablesEqual() {
         catchUpProbes = Math.max(0, catchUpProbes - CATCH_UP_PROBES / 2);
     }
 
     void request(Route to) {
-        startedNanos = context.nowNanos;
+        lastSyncNanos = context.nowNanos;
         int bits = TableDigest.bits(context.table.size());
         if (context.view().needsAgreement())
             context.send(to, new Message.SyncRequest(bits, TableDigest.buckets(context.table, bits)));
@@ -102,7 +102,7 @@ final class AntiEntropy {
             servedSinceNanos = context.nowNanos;
             served = 0;
         }
-        if (++served > MAX_SERVED) return;
+        if (++served > MAX_REQUESTS_PER_INTERVAL) return;
         int bits = request.bits();
         int[] remote = request.hashes();
         int[] local = TableDigest.buckets(context.table, bits);
@@ -122,7 +122,7 @@ final class AntiEntropy {
 
     private int[] inBucket(int bucket, int bits) {
         long from = (long) bucket << 64 - bits;
-        return context.table.between(from, from + (-1L >>> bits));
+        return context.table.rowsInRange(from, from + (-1L >>> bits));
     }
 
     private int sendAll(int bits, int bucket, Route to) {
@@ -165,16 +165,16 @@ final class AntiEntropy {
     void onSummary(Message.SyncSummary summary, Route from) {
         int[] tags = summary.nameTags();
         int[] pull = tags.clone(); // names that we lack move to the front
-        boolean[] known = new boolean[tags.length];
+        boolean[] matched = new boolean[tags.length];
         for (int row : inBucket(summary.bucket(), summary.bits())) {
             Member member = context.table.member(row);
             int tag = tag(row);
             if (Integer.compareUnsigned(tag, summary.low()) < 0 || Integer.compareUnsigned(tag, summary.high()) > 0)
                 continue;
             int index = 0; // a bucket holds few members
-            while (index < tags.length && (tags[index] != tag || known[index])) index++;
+            while (index < tags.length && (tags[index] != tag || matched[index])) index++;
             boolean listed = index < tags.length;
-            if (listed) known[index] = true;
+            if (listed) matched[index] = true;
             // Only a peer that still lists a member needs to know that it left.
             boolean differs = listed && summary.versions()[index] != context.table.versionHash(row);
             if (differs || !listed && member.status() != Status.LEFT)
@@ -183,14 +183,14 @@ final class AntiEntropy {
                 prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
         }
         int missing = 0;
-        for (int i = 0; i < tags.length && missing < MAX_PULL; i++) if (!known[i]) pull[missing++] = tags[i];
+        for (int i = 0; i < tags.length && missing < MAX_PULL; i++) if (!matched[i]) pull[missing++] = tags[i];
         if (missing > 0) context.send(from, new Message.SyncPull(Arrays.copyOf(pull, missing)));
     }
 
     void onPull(Message.SyncPull pull, Route from) {
         if (pull.nameTags().length == 0) {
             // An empty pull is the reply to a request: nothing differs.
-            onEqual();
+            onTablesEqual();
             return;
         }
         int[] requested = pull.nameTags().clone();
@@ -205,48 +205,48 @@ final class AntiEntropy {
     }
 
     void onMemberRecord(Message.MemberRecord record, Route from) {
-        Member claim = record.member();
-        int row = context.table.row(claim.name());
+        Member remote = record.member();
+        int row = context.table.row(remote.name());
         if (row == context.self.row) {
-            memberList.self.onClaim(claim.generation(), claim.incarnation(), claim.status(), claim, from);
+            memberList.self.onClaim(remote.generation(), remote.incarnation(), remote.status(), remote, from);
             return;
         }
         Member local = row < 0 ? null : context.table.member(row);
-        if (local != null && !local.isOlderThan(claim.generation(), claim.incarnation(), claim.status())) {
+        if (local != null && !local.isOlderThan(remote.generation(), remote.incarnation(), remote.status())) {
             // Our record is newer. Send it back, so that one exchange updates both sides.
-            if (claim.isOlderThan(local.generation(), local.incarnation(), local.status())
-                    && local.versionHash() != claim.versionHash()) context.send(from, new Message.MemberRecord(local));
-            if (claim.isLive() && local.status() == Status.FAILED)
+            if (remote.isOlderThan(local.generation(), local.incarnation(), local.status())
+                    && local.versionHash() != remote.versionHash()) context.send(from, new Message.MemberRecord(local));
+            if (remote.isLive() && local.status() == Status.FAILED)
                 prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
             return;
         }
-        switch (claim.status()) {
+        switch (remote.status()) {
             case ALIVE -> {
                 // The other nodes already know these members.
-                if (local == null && isCatchingUp()) memberList.applyAliveQuietly(claim, 1, from);
-                else memberList.applyAlive(claim, 1, from);
+                if (local == null && isCatchingUp()) memberList.applyAliveQuietly(remote, 1, from);
+                else memberList.applyAlive(remote, 1, from);
             }
             case SUSPECT -> {
-                memberList.applyAlive(claim, 1, from);
-                MemberState suspect = context.table.state(claim.name());
+                memberList.applyAlive(remote, 1, from);
+                MemberState suspect = context.table.state(remote.name());
                 if (suspect != null && suspect.suspicion == null && suspect.member.isLive())
-                    prober.checkClaim(suspect, claim);
+                    prober.checkClaim(suspect, remote);
             }
             case FAILED -> {
-                if (local == null) memberList.addFailed(claim, from);
+                if (local == null) memberList.addFailed(remote, from);
                 else if (local.isLive()) {
-                    if (local.generation() < claim.generation()) memberList.applyAlive(claim, 1, from);
-                    prober.checkClaim(context.table.state(row), claim);
+                    if (local.generation() < remote.generation()) memberList.applyAlive(remote, 1, from);
+                    prober.checkClaim(context.table.state(row), remote);
                 } else {
                     MemberState state = context.table.state(row);
-                    memberList.replace(state, claim);
+                    memberList.replace(state, remote);
                     memberList.scheduleReconnect(state);
                 }
             }
             case LEFT -> {
-                String name = claim.name();
+                String name = remote.name();
                 memberList.onLeft(
-                        new Message.Update.Left(name, claim.generation(), claim.incarnation(), name, 1), from);
+                        new Message.Update.Left(name, remote.generation(), remote.incarnation(), name, 1), from);
             }
         }
     }

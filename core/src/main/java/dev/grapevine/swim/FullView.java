@@ -70,15 +70,15 @@ final class FullView implements ViewStrategy {
     }
 
     private void onAlive(Update.Alive alive, Route from) {
-        Member known = context.table.member(alive.name());
-        boolean failed = known != null && known.status() == Status.FAILED;
-        boolean isNew = known == null && antiEntropy.isCatchingUp()
+        Member existing = context.table.member(alive.name());
+        boolean failed = existing != null && existing.status() == Status.FAILED;
+        boolean isNew = existing == null && antiEntropy.isCatchingUp()
                 ? memberList.applyAliveQuietly(alive.member(), alive.hops(), from)
                 : memberList.applyAlive(alive.member(), alive.hops(), from);
         if (alive.hops() == 0) joinHandler.sendObservedAddress(alive.member(), from);
-        boolean firstHand =
+        boolean fromMemberItself =
                 alive.hops() == 0 && from.address().equals(alive.member().address());
-        if (!isNew || !failed || !firstHand) return;
+        if (!isNew || !failed || !fromMemberItself) return;
         // A failed member is back. If a partition healed, its whole side returns with it. In a large cluster many nodes
         // learn this at once, so only nodes whose own probe the member acked follow up.
         MemberState state = context.table.state(alive.name());

@@ -21,14 +21,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HyParView {
     /**
-     * @param activeSize largest active view, {@code 1..64}; the paper has fan-out + 1 = 5
-     * @param passiveSize largest passive view, {@code 1..1024}; the paper has 30
-     * @param activeWalk hops of a join through the overlay (ARWL), {@code 1..32}; 6
-     * @param passiveWalk hops left when a join is put into a passive view (PRWL), {@code 0..activeWalk}; 3
-     * @param shuffleActive active peers sent in a shuffle, {@code >= 0}; 3
-     * @param shufflePassive passive peers sent in a shuffle, {@code >= 0}; 4
-     * @param shuffleNanos time between shuffles, nanoseconds, {@code > 0}
-     * @param replyNanos timeout of a request to become a neighbor, nanoseconds, {@code > 0}
+     * The parameters of HyParView.
+     *
+     * @param activeSize maximum size of the active view, {@code 1..64}; the paper uses fanout + 1 = 5
+     * @param passiveSize maximum size of the passive view, {@code 1..1024}; the paper uses 30
+     * @param activeWalk active random walk length (ARWL), {@code 1..32}; the paper uses 6
+     * @param passiveWalk TTL at which a joiner is added to a passive view (PRWL), {@code 0..activeWalk}; the paper uses
+     *     3
+     * @param shuffleActive active peers sent in a shuffle, {@code >= 0}; the paper uses 3
+     * @param shufflePassive passive peers sent in a shuffle, {@code >= 0}; the paper uses 4
+     * @param shuffleNanos shuffle interval, {@code > 0}
+     * @param replyNanos timeout of a neighbor request, {@code > 0}
      */
     public record Settings(
             int activeSize,
@@ -137,7 +140,7 @@ public final class HyParView {
         return List.copyOf(active);
     }
 
-    /** Replacements for neighbors, at most {@code passiveSize}; none of them is a neighbor now. */
+    /** Returns the passive view: at most {@code passiveSize} replacements for neighbors. */
     public List<Address> passive() {
         return List.copyOf(passive);
     }
@@ -158,7 +161,7 @@ public final class HyParView {
             }
             case Input.Candidates(List<Address> peers) -> {
                 for (Address peer : peers) addPassive(peer, List.of());
-                fill(nowNanos, effects);
+                fillActiveView(nowNanos, effects);
             }
             case Input.Received(Address from, Message message) -> {
                 if (!from.equals(self)) receive(from, message, nowNanos, effects);
@@ -185,7 +188,7 @@ public final class HyParView {
                 if (removeActive(from, effects)) {
                     addPassive(from, List.of());
                     rejectedBy.add(from); // it just dropped this link to make room; do not ask at once
-                    fill(nowNanos, effects);
+                    fillActiveView(nowNanos, effects);
                 }
             }
             case Message.Shuffle(Address origin, List<Address> peers, int ttl) ->
@@ -202,7 +205,7 @@ public final class HyParView {
         for (Address peer : active)
             if (!peer.equals(joiner))
                 effects.add(new Effect.Send(peer, new Message.ForwardJoin(joiner, settings.activeWalk())));
-        fill(nowNanos, effects);
+        fillActiveView(nowNanos, effects);
     }
 
     private void onForwardJoin(Address from, Address joiner, int ttl, long nowNanos, List<Effect> effects) {
@@ -233,7 +236,7 @@ public final class HyParView {
         timers.cancel(new Timer.ReplyDue(from));
         if (accepted) addActive(from, effects);
         else rejectedBy.add(from);
-        fill(nowNanos, effects);
+        fillActiveView(nowNanos, effects);
     }
 
     // ---- neighbors
@@ -243,12 +246,12 @@ public final class HyParView {
         timers.cancel(new Timer.ReplyDue(peer));
         passive.remove(peer);
         removeActive(peer, effects);
-        fill(nowNanos, effects);
+        fillActiveView(nowNanos, effects);
         if (active.isEmpty() && passive.isEmpty() && requested.isEmpty()) effects.add(new Effect.Isolated());
     }
 
     /** Sends neighbor requests to passive peers until the pending ones would fill the active view. */
-    private void fill(long nowNanos, List<Effect> effects) {
+    private void fillActiveView(long nowNanos, List<Effect> effects) {
         while (active.size() + requested.size() < settings.activeSize()) {
             Address candidate = randomCandidate();
             if (candidate == null) return;
@@ -276,10 +279,10 @@ public final class HyParView {
     private void addActive(Address peer, List<Effect> effects) {
         if (active.contains(peer)) return;
         if (active.size() >= settings.activeSize()) {
-            Address leaving = pickRandom(active);
-            removeActive(leaving, effects);
-            addPassive(leaving, List.of());
-            effects.add(new Effect.Send(leaving, new Message.Disconnect()));
+            Address evicted = pickRandom(active);
+            removeActive(evicted, effects);
+            addPassive(evicted, List.of());
+            effects.add(new Effect.Send(evicted, new Message.Disconnect()));
         }
         passive.remove(peer);
         active.add(peer);
@@ -314,7 +317,7 @@ public final class HyParView {
     private void shuffle(long nowNanos, List<Effect> effects) {
         timers.set(new Timer.NextShuffle(), nowNanos + settings.shuffleNanos());
         rejectedBy.clear();
-        fill(nowNanos, effects);
+        fillActiveView(nowNanos, effects);
         if (active.isEmpty()) return;
         Address target = pickRandom(active);
         List<Address> shuffled = new ArrayList<>();

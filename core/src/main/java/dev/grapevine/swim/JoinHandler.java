@@ -30,8 +30,8 @@ final class JoinHandler {
     private final Prober prober;
     private final MemberAnnouncer announcer;
     private final Map<Kind, Map<String, Member>> batches = new EnumMap<>(Kind.class); // batches to announce
-    private long admittedNanos = Long.MIN_VALUE / 2;
-    private long groupNanos = Long.MIN_VALUE / 2; // when the last group was admitted
+    private long lastAdmittedNanos = Long.MIN_VALUE / 2;
+    private long lastGroupAdmittedNanos = Long.MIN_VALUE / 2; // when the last group was admitted
 
     JoinHandler(MembershipContext context, MemberList memberList, Prober prober, MemberAnnouncer announcer) {
         this.context = context;
@@ -77,52 +77,53 @@ final class JoinHandler {
     }
 
     /**
-     * Returns whether {@code claim} can come from the known process. Only that process increments its own incarnation.
+     * Returns whether {@code joiner} can be the process that is already known. Only that process increments its own
+     * incarnation.
      */
-    private static boolean isSameProcess(Member known, Member claim) {
-        if (known.generation() != claim.generation()) return false;
-        if (!known.address().equals(claim.address())) return claim.incarnation() > known.incarnation();
-        int removal = known.status() == Status.LEFT ? 1 : 0; // a force-leave increments the incarnation
-        return claim.incarnation() >= known.incarnation() - removal;
+    private static boolean isSameProcess(Member existing, Member joiner) {
+        if (existing.generation() != joiner.generation()) return false;
+        if (!existing.address().equals(joiner.address())) return joiner.incarnation() > existing.incarnation();
+        int forceLeaveIncrement = existing.status() == Status.LEFT ? 1 : 0; // a force-leave increments the incarnation
+        return joiner.incarnation() >= existing.incarnation() - forceLeaveIncrement;
     }
 
     /**
      * Admits a node. It proposes a generation from its clock; if an earlier process with that name had a higher one, it
      * is assigned the next generation above that.
      */
-    private void admit(Member claim, Route from) {
-        int row = context.table.row(claim.name());
-        Member known = memberList.latest(claim);
-        boolean needsNewGeneration = known.generation() >= claim.generation() && !isSameProcess(known, claim);
-        if (needsNewGeneration && row >= 0 && isStaleJoin(claim, row)) return; // a new process will retry
-        boolean isRetry = !needsNewGeneration && row >= 0 && known.generation() == claim.generation();
+    private void admit(Member joiner, Route from) {
+        int row = context.table.row(joiner.name());
+        Member existing = memberList.latest(joiner);
+        boolean needsNewGeneration = existing.generation() >= joiner.generation() && !isSameProcess(existing, joiner);
+        if (needsNewGeneration && row >= 0 && isStaleJoin(joiner, row)) return; // a new process will retry
+        boolean isRetry = !needsNewGeneration && row >= 0 && existing.generation() == joiner.generation();
         if (needsNewGeneration)
-            admitNow(claim.withGeneration(Math.min(Member.MAX_GENERATION, known.generation() + 1)), from);
+            admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
         else if (isRetry || from.isStream()) {
             // The table may still be in flight.
             long sentNanos =
-                    isRetry && known.isLive() ? context.table.provenance(row).atNanos() : Long.MIN_VALUE / 2;
+                    isRetry && existing.isLive() ? context.table.provenance(row).atNanos() : Long.MIN_VALUE / 2;
             if (from.isStream() || context.nowNanos - sentNanos >= context.settings.seedRetryNanos() / 2)
-                admitNow(claim, from);
+                admitNow(joiner, from);
         } else {
-            boolean small = context.table.live() <= MemberAnnouncer.SMALL_CLUSTER;
-            boolean massJoin = !small || groupNanos == admittedNanos;
-            long dueNanos = admittedNanos + context.settings.gossipIntervalNanos() / (massJoin ? 4 : 200);
-            if (!small || context.nowNanos < dueNanos || batches.containsKey(Kind.JOINED))
-                addToBatch(Kind.JOINED, claim, dueNanos);
+            boolean isSmallCluster = context.table.live() <= MemberAnnouncer.SMALL_CLUSTER;
+            boolean massJoin = !isSmallCluster || lastGroupAdmittedNanos == lastAdmittedNanos;
+            long dueNanos = lastAdmittedNanos + context.settings.gossipIntervalNanos() / (massJoin ? 4 : 200);
+            if (!isSmallCluster || context.nowNanos < dueNanos || batches.containsKey(Kind.JOINED))
+                addToBatch(Kind.JOINED, joiner, dueNanos);
             else {
-                admittedNanos = context.nowNanos;
-                admitNow(claim, from);
+                lastAdmittedNanos = context.nowNanos;
+                admitNow(joiner, from);
             }
         }
     }
 
     /** Returns whether this may be a delayed join that the known process sent just before a refutation. */
-    private boolean isStaleJoin(Member claim, int row) {
-        Member known = context.table.member(row);
-        return known.isLive()
-                && known.generation() == claim.generation()
-                && known.address().equals(claim.address())
+    private boolean isStaleJoin(Member joiner, int row) {
+        Member existing = context.table.member(row);
+        return existing.isLive()
+                && existing.generation() == joiner.generation()
+                && existing.address().equals(joiner.address())
                 && context.nowNanos - context.table.provenance(row).atNanos() < 2 * context.settings.seedRetryNanos();
     }
 
@@ -142,12 +143,12 @@ final class JoinHandler {
         Map<String, Member> batch = batches.remove(kind);
         if (batch == null) return;
         if (kind == Kind.JOINED) {
-            admittedNanos = context.nowNanos;
+            lastAdmittedNanos = context.nowNanos;
             if (batch.size() < MIN_JOIN_GROUP && context.table.live() <= MemberAnnouncer.SMALL_CLUSTER) {
                 for (Member joiner : batch.values()) admitNow(joiner, Route.datagram(joiner.address()));
                 return;
             }
-            groupNanos = context.nowNanos;
+            lastGroupAdmittedNanos = context.nowNanos;
         }
         List<Member> members = new ArrayList<>();
         for (Member candidate : batch.values()) {
@@ -172,7 +173,7 @@ final class JoinHandler {
 
     // Sends our record if it still lists the joiner as failed or left, so that the joiner can refute it.
     private void sendIfNotLive(Member joiner, Route to) {
-        Member known = context.table.member(joiner.name());
-        if (known != null && !known.isLive()) context.send(to, new Message.MemberRecord(known));
+        Member existing = context.table.member(joiner.name());
+        if (existing != null && !existing.isLive()) context.send(to, new Message.MemberRecord(existing));
     }
 }

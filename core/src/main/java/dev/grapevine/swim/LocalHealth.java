@@ -18,7 +18,7 @@ final class LocalHealth {
     private final MembershipContext context;
     private final int maxScore;
     private int score;
-    private long receivedNanos; // when the last packet from another node arrived; 0 for none
+    private long lastReceivedNanos; // when the last packet from another node arrived; 0 for none
     private int failedProbes; // since the last ack
     private boolean isolated;
     private long connectedSinceNanos;
@@ -36,8 +36,8 @@ final class LocalHealth {
 
     /** Records a packet from another node. Returns whether it ended an isolation. */
     boolean onPacket(Address from) {
-        long silentNanos = context.nowNanos - receivedNanos;
-        receivedNanos = context.nowNanos;
+        long silentNanos = context.nowNanos - lastReceivedNanos;
+        lastReceivedNanos = context.nowNanos;
         if (!isolated) return false;
         isolated = false;
         connectedSinceNanos = context.nowNanos;
@@ -72,7 +72,7 @@ final class LocalHealth {
         if (pauseNanos >= ISOLATION_INTERVALS * interval) connectedSinceNanos = context.nowNanos;
     }
 
-    /** Records a symptom that this node probably caused itself. */
+    /** Records a failure that was probably caused by this node's own host or network. */
     void markDegraded() {
         degradedNanos = context.nowNanos;
         directAcks = 0;
@@ -80,7 +80,7 @@ final class LocalHealth {
 
     /** Publishes {@link MembershipEvent.Isolated} if no other node has sent anything for too long. */
     void checkIsolation(boolean hasSeeds) {
-        long silentNanos = context.nowNanos - receivedNanos;
+        long silentNanos = context.nowNanos - lastReceivedNanos;
         boolean hasPeers = context.table.size() > 1;
         if (isolated || !hasSeeds && !hasPeers) return;
         if (silentNanos < ISOLATION_INTERVALS * context.settings.probeIntervalNanos()) return;
@@ -140,9 +140,9 @@ final class LocalHealth {
      */
     boolean maySuspect(long sinceNanos) {
         if (!context.view().needsAgreement()) return true;
-        int others = context.table.live() - 2;
-        long maxSilenceNanos = context.settings.probeIntervalNanos() * Math.min(60, 5L * others);
-        return others <= 0 || receivedNanos >= sinceNanos || context.nowNanos - receivedNanos >= maxSilenceNanos;
+        int otherPeers = context.table.live() - 2;
+        long maxSilenceNanos = context.settings.probeIntervalNanos() * Math.min(60, 5L * otherPeers);
+        return otherPeers <= 0 || lastReceivedNanos >= sinceNanos || context.nowNanos - lastReceivedNanos >= maxSilenceNanos;
     }
 
     /**
@@ -164,14 +164,14 @@ final class LocalHealth {
     }
 
     /** Starts self-preservation if the {@code recent} suspicions within its window exceed the threshold. */
-    void onSuspicionStarted(int recent) {
+    void onSuspicionStarted(int recentSuspicions) {
         int live = context.table.live();
-        double fraction = recent / (double) Math.max(1, live);
-        if (selfPreserving || recent < MIN_SELF_PRESERVATION_SUSPECTS) return;
+        double fraction = recentSuspicions / (double) Math.max(1, live);
+        if (selfPreserving || recentSuspicions < MIN_SELF_PRESERVATION_SUSPECTS) return;
         if (fraction <= context.settings.selfPreservationThreshold()) return;
         selfPreserving = true;
         selfPreservingSinceNanos = context.nowNanos;
-        context.publish(new MembershipEvent.SelfPreservationStarted(recent, live, fraction));
+        context.publish(new MembershipEvent.SelfPreservationStarted(recentSuspicions, live, fraction));
     }
 
     void endSelfPreservation(int deferredSuspects) {

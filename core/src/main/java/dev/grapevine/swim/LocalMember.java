@@ -33,11 +33,11 @@ final class LocalMember {
     private final MemberList memberList;
     private final SeedList seeds;
     private List<Address> interfaces = List.of(); // set if this node listens on the wildcard address
-    private boolean addressConfirmed; // whether a peer has confirmed one of them
-    private @Nullable Address observed; // the source address that a peer last reported for our packets
+    private boolean addressConfirmed; // whether a peer has reported one of the listen addresses as our source address
+    private @Nullable Address observedAddress; // the source address that a peer last reported for our packets
     private @Nullable Member conflicting; // the member that holds our name; if set, this node is excluded
     private long conflictingSeenNanos; // when that member was last heard of
-    private @Nullable Address reported; // the conflicting process that was last reported to the application
+    private @Nullable Address reportedConflict; // the conflicting process that was last reported to the application
 
     LocalMember(MembershipContext context, MemberList memberList, SeedList seeds) {
         this.context = context;
@@ -67,8 +67,8 @@ final class LocalMember {
     void setListenAddresses(List<Address> interfaces) {
         this.interfaces = interfaces;
         Address advertised = context.self.member.address();
-        addressConfirmed = observed != null && interfaces.contains(observed);
-        if (addressConfirmed && observed != null && !observed.equals(advertised)) moveTo(observed);
+        addressConfirmed = observedAddress != null && interfaces.contains(observedAddress);
+        if (addressConfirmed && observedAddress != null && !observedAddress.equals(advertised)) moveTo(observedAddress);
         else if (!addressConfirmed && !interfaces.isEmpty() && !interfaces.contains(advertised))
             moveTo(Collections.min(
                     interfaces,
@@ -80,8 +80,8 @@ final class LocalMember {
     /** Handles a peer's report of this node's source address. */
     void onObservedAddress(Address address, Route peer) {
         // A peer on the same host reaches every local address, even ones that other hosts cannot.
-        for (Address own : interfaces) if (own.withPort(0).equals(peer.address().withPort(0))) return;
-        observed = address;
+        for (Address local : interfaces) if (local.withPort(0).equals(peer.address().withPort(0))) return;
+        observedAddress = address;
         if (addressConfirmed || !interfaces.contains(address)) return; // the packet went through a NAT
         addressConfirmed = true;
         if (!address.equals(context.self.member.address())) moveTo(address);
@@ -149,14 +149,14 @@ final class LocalMember {
             announce(context.self.member.supersede(incarnation));
             // Send the refutation straight to the sender, ahead of gossip.
             context.send(from, new Update.Alive(context.self.member, 0));
-        } else if (incarnation > self.incarnation() || incarnation == self.incarnation() && !sameClaim(claim, self)) {
+        } else if (incarnation > self.incarnation() || incarnation == self.incarnation() && !hasSameAddressAndTags(claim, self)) {
             // Same generation but a different record: it is from an earlier run or a cloned host.
             announce(self.supersede(incarnation));
             if (other != null) challenge(other, from);
         }
     }
 
-    private static boolean sameClaim(Member claim, Member self) {
+    private static boolean hasSameAddressAndTags(Member claim, Member self) {
         return claim.address().equals(self.address()) && claim.tags().equals(self.tags());
     }
 
@@ -172,7 +172,8 @@ final class LocalMember {
      *
      * <p>A short partition heals before the whole other side is declared failed here, and any member may deliver the
      * claim. So besides the {@code sender}, any returned member counts that this node itself had failed to reach.
-     * Second-hand failures do not count, or degraded nodes would excuse each other.
+     * Failures that only others observed do not count, or a few degraded nodes could look like a partition to each
+     * other.
      */
     private boolean sawOtherSideFail(Address sender) {
         long since = context.epochMillis(
@@ -228,7 +229,7 @@ final class LocalMember {
                 || other.address().equals(self.address())) return;
         long localAge = ageMillis();
         // If neither node has peers, the one that received the join keeps the name.
-        boolean isJoiner = context.table.live() == 1 && !other.address().equals(reported);
+        boolean isJoiner = context.table.live() == 1 && !other.address().equals(reportedConflict);
         if (isJoiner
                 || ageMillis > localAge
                 || ageMillis == localAge && other.address().compareTo(self.address()) > 0) {
@@ -242,8 +243,8 @@ final class LocalMember {
     }
 
     private void report(Member loser, Route from) {
-        if (loser.address().equals(reported)) return;
-        reported = loser.address();
+        if (loser.address().equals(reportedConflict)) return;
+        reportedConflict = loser.address();
         context.publish(new MembershipEvent.NameConflict(context.self.member, loser, false, from.address()));
     }
 
@@ -254,10 +255,10 @@ final class LocalMember {
         context.publish(new MembershipEvent.NameConflict(winner, context.self.member, true, from.address()));
         if (!from.address().equals(winner.address()))
             context.send(winner.address(), new Message.NameConflict(context.self.member, ageMillis()));
-        List<Address> known = new ArrayList<>(List.of(winner.address()));
+        List<Address> peers = new ArrayList<>(List.of(winner.address()));
         for (Member member : context.liveMembersExcept(self.name()))
-            if (known.size() < MAX_KNOWN_PEERS) known.add(member.address());
+            if (peers.size() < MAX_KNOWN_PEERS) peers.add(member.address());
         memberList.dropAll("name conflict with " + winner.address());
-        seeds.addKnownPeers(known);
+        seeds.addKnownPeers(peers);
     }
 }

@@ -24,8 +24,8 @@ final class MemberAnnouncer {
     private record Pending(Announcement announcement, Range range, long child) {}
 
     private static final Range EMPTY_RANGE = new Range(0, 0);
-    private static final int CHILDREN = 8;
-    private static final int CHILDREN_BY_STREAM = 2; // limits the large messages that one node sends
+    private static final int FANOUT = 8;
+    private static final int TCP_FANOUT = 2; // limits the large messages that one node sends
     private static final int LARGE_BATCH =
             32; // from this batch size on, the root has one child, so that it sends only one table
     /** The largest cluster whose table fits in a few packets. */
@@ -53,7 +53,7 @@ final class MemberAnnouncer {
     void announce(Kind kind, List<Member> members) {
         long selfHash = context.table.hash(context.self.row);
         Range wholeRing = new Range(selfHash + 1, selfHash - 1);
-        int children = children(kind) < CHILDREN && members.size() >= LARGE_BATCH ? 1 : children(kind);
+        int children = fanout(kind) < FANOUT && members.size() >= LARGE_BATCH ? 1 : fanout(kind);
         forward(new Announcement(kind, members, false), wholeRing, children, selfHash);
         if (kind != Kind.RETURNED) return;
         forward(new Announcement(kind, members, true), wholeRing, children, selfHash);
@@ -89,14 +89,14 @@ final class MemberAnnouncer {
         forward(
                 new Announcement(kind, members, toReturned),
                 range,
-                children(kind),
+                fanout(kind),
                 context.table.hash(context.self.row));
     }
 
-    private int children(Kind kind) {
+    private int fanout(Kind kind) {
         return kind == Kind.JOINED_SINGLY || kind == Kind.JOINED && context.table.live() <= SMALL_CLUSTER
-                ? CHILDREN
-                : CHILDREN_BY_STREAM;
+                ? FANOUT
+                : TCP_FANOUT;
     }
 
     /**
@@ -131,7 +131,7 @@ final class MemberAnnouncer {
     private void forward(Announcement announcement, Range range, int children, long excluded) {
         MemberTable table = context.table;
         List<Integer> targets = new ArrayList<>();
-        for (int row : table.between(range.from(), range.to()))
+        for (int row : table.rowsInRange(range.from(), range.to()))
             if (row != context.self.row
                     && table.hash(row) != excluded
                     && table.member(row).isLive()
@@ -160,17 +160,17 @@ final class MemberAnnouncer {
         for (Member member : others) bytes += MessageCodec.sizeBytes(member);
         boolean byStream = bytes > PACKET_BYTES;
         if (byStream) sequence = (sequence + 1) % SEQUENCES;
-        int number = byStream ? FIRST_SEQUENCE + sequence : 0;
+        int messageSequence = byStream ? FIRST_SEQUENCE + sequence : 0;
         Announce message =
-                new Announce(number, subtree.from(), subtree.to(), announcement.kind, announcement.members, others);
+                new Announce(messageSequence, subtree.from(), subtree.to(), announcement.kind, announcement.members, others);
         if (!byStream) {
             context.send(child.address(), message);
             return;
         }
         if (pending.size() >= MAX_PENDING) pending.pollFirstEntry();
-        pending.put(number, new Pending(announcement, subtree, context.table.hash(row)));
+        pending.put(messageSequence, new Pending(announcement, subtree, context.table.hash(row)));
         context.effects.add(new Membership.Effect.SendByStream(
-                child.address(), number, message, 2 * context.settings.maxProbeTimeoutNanos()));
+                child.address(), messageSequence, message, 2 * context.settings.maxProbeTimeoutNanos()));
     }
 
     /** Handles the receiver's ack. */
@@ -189,7 +189,7 @@ final class MemberAnnouncer {
         final Kind kind;
         final List<Member> members;
         private final boolean toReturned; // otherwise to all other members; joins go to everyone
-        private long[] names = {}; // sorted hashes, computed lazily
+        private long[] nameHashes = {}; // sorted hashes, computed lazily
         private List<Member> others = List.of();
 
         Announcement(Kind kind, List<Member> members, boolean toReturned) {
@@ -203,12 +203,12 @@ final class MemberAnnouncer {
         }
 
         private boolean includes(int row) {
-            if (names.length == 0)
-                names = members.stream()
+            if (nameHashes.length == 0)
+                nameHashes = members.stream()
                         .mapToLong(member -> Member.hash(member.name()))
                         .sorted()
                         .toArray();
-            return Arrays.binarySearch(names, context.table.hash(row)) >= 0;
+            return Arrays.binarySearch(nameHashes, context.table.hash(row)) >= 0;
         }
 
         /** Returns the live members without the announced ones. */

@@ -79,7 +79,7 @@ final class MemberList {
             return false;
         }
         if (row < 0) {
-            if (claim.status() == Status.LEFT || hasTombstone(claim, from)) return false; // not worth a row
+            if (claim.status() == Status.LEFT || hasTombstone(claim, from)) return false; // an unknown member that has left is not added
             Member joined = claim.withStatus(Status.ALIVE, claim.incarnation());
             order.add(context.table.add(joined, context.provenance(from.address(), hops)));
             version++;
@@ -124,8 +124,8 @@ final class MemberList {
 
     /** Returns the latest known record of a member, including tombstones; {@code claim} if there is none. */
     Member latest(Member claim) {
-        Member known = context.table.member(claim.name());
-        return known == null ? tombstones.getOrDefault(claim.name(), claim) : known;
+        Member existing = context.table.member(claim.name());
+        return existing == null ? tombstones.getOrDefault(claim.name(), claim) : existing;
     }
 
     private static @Nullable Kind kindOfChange(Member before, Member after) {

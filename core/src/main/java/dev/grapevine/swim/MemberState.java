@@ -48,9 +48,9 @@ final class MemberState {
     }
 
     void addEvidence(Evidence evidence) {
-        ArrayDeque<Evidence> chain = history;
-        if (chain == null) history = chain = new ArrayDeque<>(4);
-        if (chain.size() == MAX_HISTORY) chain.removeFirst();
-        chain.addLast(evidence);
+        ArrayDeque<Evidence> items = history;
+        if (items == null) history = items = new ArrayDeque<>(4);
+        if (items.size() == MAX_HISTORY) items.removeFirst();
+        items.addLast(evidence);
     }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * allocated only for members that need one.
  */
 final class MemberTable {
-    private static final int LARGE = 1_024; // rows
+    private static final int LARGE_TABLE_ROWS = 1_024;
 
     private Member[] members = new Member[16];
     private Provenance[] provenance = new Provenance[16]; // as of insertion; later changes are in the MemberState
@@ -116,36 +116,36 @@ final class MemberTable {
     /** Adds a member with a new name and returns its row. */
     int add(Member member, Provenance origin) {
         if (size == members.length) {
-            // Large tables grow by only a quarter: slack is paid N times in a cluster of N nodes.
-            int capacity = size < LARGE ? size * 2 : size + size / 4;
+            // Large tables grow by only a quarter, because each of N nodes pays for the unused capacity.
+            int capacity = size < LARGE_TABLE_ROWS ? size * 2 : size + size / 4;
             members = Arrays.copyOf(members, capacity);
             provenance = Arrays.copyOf(provenance, capacity);
             states = Arrays.copyOf(states, capacity);
             hashes = Arrays.copyOf(hashes, capacity);
             versions = Arrays.copyOf(versions, capacity);
         }
-        if (size * 4 >= index.length * (size < LARGE ? 2 : 3)) grow();
+        if (size * 4 >= index.length * (size < LARGE_TABLE_ROWS ? 2 : 3)) grow();
         int row = size;
         members[row] = member;
         provenance[row] = origin;
         hashes[row] = Member.hash(member.name());
         link(size++);
-        count(row, 1);
+        updateTotals(row, 1);
         return row;
     }
 
     /** Replaces a member; the name must stay the same. */
     void update(MemberState state, Member member) {
-        count(state.row, -1);
+        updateTotals(state.row, -1);
         members[state.row] = member;
         state.member = member;
-        count(state.row, 1);
+        updateTotals(state.row, 1);
     }
 
     /** Removes a member. The last row moves into its place. */
     void remove(MemberState state) {
         int row = state.row;
-        count(row, -1);
+        updateTotals(row, -1);
         unlink(row);
         state.row = -1;
         int last = --size;
@@ -163,7 +163,7 @@ final class MemberTable {
     }
 
     /** Returns all rows whose name hash lies on the ring between {@code from} and {@code to}, members that left included. */
-    int[] between(long from, long to) {
+    int[] rowsInRange(long from, long to) {
         int mask = index.length - 1;
         int first = slot(from);
         int slots = slot(to - from) + 2; // both ends may lie within one slot
@@ -234,7 +234,7 @@ final class MemberTable {
         return sampled;
     }
 
-    private void count(int row, int delta) {
+    private void updateTotals(int row, int delta) {
         Member member = members[row];
         if (member.isLive()) live += delta;
         if (member.status() == Status.FAILED) failed += delta;

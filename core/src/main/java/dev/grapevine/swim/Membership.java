@@ -85,7 +85,7 @@ public final class Membership {
 
     private static final int LONG_PAUSE_INTERVALS =
             2; // probe intervals: a full probe takes this long and may start a suspicion
-    private static final int MIN_RENEWAL_INTERVALS = 10;
+    private static final int MIN_INCARNATION_BUMP_INTERVALS = 10;
 
     private final MembershipContext context;
     private final SeedList seeds;
@@ -100,7 +100,7 @@ public final class Membership {
     private boolean started;
     private boolean leaving;
     private boolean left;
-    private long renewedNanos = Long.MIN_VALUE / 2;
+    private long lastIncarnationBumpNanos = Long.MIN_VALUE / 2;
 
     /** Creates the machine for {@code self}, a live member. {@code random} must belong to this node alone. */
     public Membership(Member self, MembershipSettings settings, RandomGenerator random) {
@@ -241,11 +241,11 @@ public final class Membership {
         // After a long pause, others may be about to declare this node failed; a new incarnation preempts that. After a
         // short pause it can wait to be suspected, and a node that pauses often must not flood the cluster with
         // incarnations.
-        long probe = context.settings.probeIntervalNanos();
-        boolean renewed = context.nowNanos - renewedNanos < MIN_RENEWAL_INTERVALS * probe;
-        if (pauseNanos < LONG_PAUSE_INTERVALS * probe || renewed || leaving || context.flapDamper.isQuarantined())
+        long probeIntervalNanos = context.settings.probeIntervalNanos();
+        boolean bumpedRecently = context.nowNanos - lastIncarnationBumpNanos < MIN_INCARNATION_BUMP_INTERVALS * probeIntervalNanos;
+        if (pauseNanos < LONG_PAUSE_INTERVALS * probeIntervalNanos || bumpedRecently || leaving || context.flapDamper.isQuarantined())
             return;
-        renewedNanos = context.nowNanos;
+        lastIncarnationBumpNanos = context.nowNanos;
         self.incrementIncarnation();
     }
 
@@ -255,7 +255,7 @@ public final class Membership {
     }
 
     /** Returns the retransmit limit of an update at the current cluster size. */
-    public int transmissions() {
+    public int retransmitLimit() {
         return context.settings.transmissions(context.table.live(), context.queue.size());
     }
 

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * the current input.
  */
 final class MembershipContext {
-    private static final int MAX_PACKETS = 12;
+    private static final int MAX_PACKETS_PER_ROUND = 12;
     private static final int UPDATES_PER_PACKET = 25;
-    private static final int SHORT_QUEUE = 4; // queued updates
+    private static final int SHORT_QUEUE_SIZE = 4;
 
     final MembershipSettings settings;
     final RandomGenerator random;
@@ -42,15 +42,15 @@ final class MembershipContext {
     /** The wall clock at monotonic time 0. */
     long startMillis;
 
-    private long gossipedNanos; // when the latest gossip round began
-    private long gossipedBeforeNanos; // and the one before
+    private long lastGossipNanos; // when the latest gossip round began
+    private long previousGossipNanos; // when the previous round began
     private Provenance provenance = new Provenance(0, null, 0);
     private @Nullable ViewStrategy view; // set after construction, because it depends on this context
 
     MembershipContext(MembershipSettings settings, Member self, RandomGenerator random) {
         this.settings = settings;
         this.random = random;
-        gossipedNanos = gossipedBeforeNanos = -settings.gossipIntervalNanos();
+        lastGossipNanos = previousGossipNanos = -settings.gossipIntervalNanos();
         this.health = new LocalHealth(this);
         this.flapDamper = new FlapDamper(this, health);
         this.self = table.state(table.add(self, provenance));
@@ -119,7 +119,7 @@ final class MembershipContext {
     void enqueue(Update update) {
         queue.add(update);
         changedNanos = nowNanos;
-        long lastNanos = queue.size() <= SHORT_QUEUE ? gossipedBeforeNanos : gossipedNanos;
+        long lastNanos = queue.size() <= SHORT_QUEUE_SIZE ? previousGossipNanos : lastGossipNanos;
         long dueNanos = Math.max(nowNanos, lastNanos + settings.gossipIntervalNanos());
         if (timers.deadlineNanos(new Timer.GossipDue()) > dueNanos) timers.set(new Timer.GossipDue(), dueNanos);
     }
@@ -137,10 +137,10 @@ final class MembershipContext {
     /** Runs one gossip round: sends queued updates to random members. */
     void gossip() {
         if (queue.isEmpty()) return;
-        gossipedBeforeNanos = gossipedNanos;
-        gossipedNanos = nowNanos;
+        previousGossipNanos = lastGossipNanos;
+        lastGossipNanos = nowNanos;
         // A burst of updates (a mass join, a healed partition) may need several packets per round.
-        int packets = Math.min(MAX_PACKETS, 1 + queue.size() / UPDATES_PER_PACKET);
+        int packets = Math.min(MAX_PACKETS_PER_ROUND, 1 + queue.size() / UPDATES_PER_PACKET);
         for (Member target : table.sample(settings.gossipFanout(), self, null, random))
             effects.add(new Effect.Gossip(target.address(), packets));
         timers.set(new Timer.GossipDue(), nowNanos + settings.gossipIntervalNanos());

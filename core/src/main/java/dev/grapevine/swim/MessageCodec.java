@@ -53,7 +53,7 @@ final class MessageCodec {
             new Announce(0, 0, 0, Kind.JOINED, List.of(), List.of()),
             new Message.Overlay(MEMBER, new HyParView.Message.Join()));
 
-    /** The same for HyParView messages. */
+    /** One prototype per HyParView message, in wire type order. */
     private static final List<HyParView.Message> OVERLAY_PROTOTYPES = List.of(
             new HyParView.Message.Join(),
             new HyParView.Message.ForwardJoin(ADDRESS, 0),

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartialView implements ViewStrategy {
     private static final int SHUFFLE_INTERVALS = 10;
-    private static final int MAX_LOST = 16;
+    private static final int MAX_LOST_NEIGHBORS = 16;
     private static final int PASSIVE_PROBE_SEQUENCE = 0xFFFF; // above those of the prober
 
     private final MembershipContext context;
@@ -28,7 +28,7 @@ final class PartialView implements ViewStrategy {
     private final AntiEntropy antiEntropy;
     private final HyParView overlay;
     private final List<HyParView.Effect> output = new ArrayList<>();
-    private final Map<Address, Long> lost = new LinkedHashMap<>(); // unreachable former neighbors, and since when
+    private final Map<Address, Long> lostNeighbors = new LinkedHashMap<>(); // unreachable former neighbors, and since when
     private @Nullable Member sender; // of the current message
     private @Nullable Address probedPassive; // a passive peer that has not acked yet
 
@@ -77,9 +77,9 @@ final class PartialView implements ViewStrategy {
     private void noteSender(Route from) {
         if (from.isStream()) return;
         seeds.onPacketFrom(from.address());
-        lost.remove(from.address());
+        lostNeighbors.remove(from.address());
         if (from.address().equals(probedPassive)) probedPassive = null;
-        // A node without neighbors tries every sender.
+        // A node without neighbors treats every sender as a candidate.
         if (context.table.live() == 1) handle(new Input.Candidates(List.of(from.address())));
     }
 
@@ -92,9 +92,9 @@ final class PartialView implements ViewStrategy {
 
     /** Handles a neighbor's own record. It may have changed, or another process may now have its address. */
     private void onMemberRecord(Member member, Route from) {
-        Member known = neighborAt(member.address());
-        if (known == null) return;
-        if (known.name().equals(member.name())) memberList.applyAliveQuietly(member, 0, from);
+        Member neighbor = neighborAt(member.address());
+        if (neighbor == null) return;
+        if (neighbor.name().equals(member.name())) memberList.applyAliveQuietly(member, 0, from);
         else handle(new Input.Unreachable(member.address()));
     }
 
@@ -136,8 +136,8 @@ final class PartialView implements ViewStrategy {
     @Override
     public void onProbeFailed(MemberState neighbor, List<Observation> observations) {
         Address address = neighbor.member.address();
-        if (lost.size() >= MAX_LOST) lost.remove(lost.keySet().iterator().next());
-        lost.put(address, context.nowNanos);
+        if (lostNeighbors.size() >= MAX_LOST_NEIGHBORS) lostNeighbors.remove(lostNeighbors.keySet().iterator().next());
+        lostNeighbors.put(address, context.nowNanos);
         handle(new Input.Unreachable(address));
     }
 
@@ -148,8 +148,8 @@ final class PartialView implements ViewStrategy {
     @Override
     public void onProbeInterval() {
         if (context.random.nextInt(SHUFFLE_INTERVALS) != 0) return;
-        lost.values().removeIf(since -> context.nowNanos - since > context.settings.reapFailedAfterNanos());
-        if (!lost.isEmpty()) join(List.copyOf(lost.keySet()).get(context.random.nextInt(lost.size())));
+        lostNeighbors.values().removeIf(since -> context.nowNanos - since > context.settings.reapFailedAfterNanos());
+        if (!lostNeighbors.isEmpty()) join(List.copyOf(lostNeighbors.keySet()).get(context.random.nextInt(lostNeighbors.size())));
         if (probedPassive != null) handle(new Input.Unreachable(probedPassive));
         List<Address> passive = overlay.passive();
         probedPassive = passive.isEmpty() ? null : passive.get(context.random.nextInt(passive.size()));

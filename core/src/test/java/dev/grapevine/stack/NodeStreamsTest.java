@@ -87,7 +87,7 @@ class NodeStreamsTest {
     void theFirstMessageOpensAStreamAndLaterOnesShareIt() {
         assertThat(effectsAt(0, () -> send(10, true))).containsExactly(new Effect.OpenStream(1, PEER, SECOND));
         assertThat(effectsAt(1, () -> send(20, true))).isEmpty();
-        List<Effect> sent = effectsAt(2, () -> streams.connected(1));
+        List<Effect> sent = effectsAt(2, () -> streams.onConnected(1));
         assertThat(sent)
                 .hasSize(3)
                 .allMatch(effect -> effect instanceof Effect.WriteStream write && write.stream() == 1);
@@ -113,17 +113,17 @@ class NodeStreamsTest {
     @Test
     void sendingPausesWhileAPeerReadsNothing() {
         effectsAt(0, () -> send(1, true));
-        effectsAt(0, () -> streams.connected(1));
+        effectsAt(0, () -> streams.onConnected(1));
         effectsAt(0, () -> send(5 << 20, true)); // one message may exceed the queue limit
         assertThat(effectsAt(0, () -> send(1, false))).isEmpty();
-        effectsAt(0, () -> streams.drained(1));
+        effectsAt(0, () -> streams.onDrained(1));
         assertThat(effectsAt(0, () -> send(1, true))).hasSize(1);
     }
 
     @Test
     void aStreamThatBreaksWithUnsentMessagesIsReported() {
         effectsAt(0, () -> send(1, true));
-        effectsAt(0, () -> streams.closed(1, CloseReason.REFUSED));
+        effectsAt(0, () -> streams.onClosed(1, CloseReason.REFUSED));
         assertThat(reports).containsExactly("broken " + PEER);
         assertThat(effectsAt(0, () -> send(1, true))).containsExactly(new Effect.OpenStream(2, PEER, SECOND));
     }
@@ -131,12 +131,12 @@ class NodeStreamsTest {
     @Test
     void anIdleStreamIsClosedWithoutAReport() {
         effectsAt(0, () -> send(1, true));
-        effectsAt(0, () -> streams.connected(1));
-        effectsAt(0, () -> streams.drained(1));
+        effectsAt(0, () -> streams.onConnected(1));
+        effectsAt(0, () -> streams.onDrained(1));
         assertThat(effectsAt(4 * SECOND, streams::tick)).isEmpty();
         assertThat(effectsAt(5 * SECOND, streams::tick)).containsExactly(new Effect.CloseStream(1));
         reports.clear();
-        effectsAt(5 * SECOND, () -> streams.closed(1, CloseReason.LOCAL));
+        effectsAt(5 * SECOND, () -> streams.onClosed(1, CloseReason.LOCAL));
         assertThat(reports).isEmpty();
         assertThat(streams.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
     }
@@ -144,15 +144,15 @@ class NodeStreamsTest {
     @Test
     void aStreamWithUnsentBytesIsNotIdle() {
         effectsAt(0, () -> send(1, true));
-        effectsAt(0, () -> streams.connected(1));
+        effectsAt(0, () -> streams.onConnected(1));
         assertThat(effectsAt(5 * SECOND, streams::tick)).isEmpty();
     }
 
     @Test
     void aPeersStreamIsClosedAfterABadPacket() {
-        effectsAt(0, () -> streams.accepted(-1, PEER));
-        assertThat(effectsAt(0, () -> streams.bytes(-1, frame(2)))).isEmpty();
-        assertThat(effectsAt(0, () -> streams.bytes(-1, frame(1)))).containsExactly(new Effect.CloseStream(-1));
+        effectsAt(0, () -> streams.onAccepted(-1, PEER));
+        assertThat(effectsAt(0, () -> streams.onBytes(-1, frame(2)))).isEmpty();
+        assertThat(effectsAt(0, () -> streams.onBytes(-1, frame(1)))).containsExactly(new Effect.CloseStream(-1));
         assertThat(reports).containsExactly("messages of 2 from " + PEER, "messages of 1 from " + PEER);
     }
 
@@ -170,20 +170,20 @@ class NodeStreamsTest {
 
     @Test
     void unauthenticatedStreamsAreLimitedInNumberAndTime() {
-        effectsAt(0, () -> streams.accepted(-1, PEER));
-        effectsAt(0, () -> streams.bytes(-1, frame(0)));
+        effectsAt(0, () -> streams.onAccepted(-1, PEER));
+        effectsAt(0, () -> streams.onBytes(-1, frame(0)));
         int closed = 0;
         for (long id = -2; id >= -1_000; id--) {
             long stream = id;
-            closed += effectsAt(1, () -> streams.accepted(stream, address(9))).size();
+            closed += effectsAt(1, () -> streams.onAccepted(stream, address(9))).size();
         }
         assertThat(closed).as("the oldest unauthenticated streams are evicted").isEqualTo(999 - 256);
         // A new member still gets a stream.
-        effectsAt(2, () -> streams.accepted(-1_001, PEER));
-        assertThat(effectsAt(2, () -> streams.bytes(-1_001, frame(0)))).isEmpty();
-        assertThat(effectsAt(2, () -> streams.bytes(-1_001, frame(100_000)))).isEmpty();
+        effectsAt(2, () -> streams.onAccepted(-1_001, PEER));
+        assertThat(effectsAt(2, () -> streams.onBytes(-1_001, frame(0)))).isEmpty();
+        assertThat(effectsAt(2, () -> streams.onBytes(-1_001, frame(100_000)))).isEmpty();
         // An unauthenticated peer cannot keep a stream open by trickling bytes.
-        effectsAt(2 * SECOND, () -> streams.bytes(-1_000, ByteBuffer.wrap(new byte[1])));
+        effectsAt(2 * SECOND, () -> streams.onBytes(-1_000, ByteBuffer.wrap(new byte[1])));
         List<Effect> timedOut = List.copyOf(effectsAt(1 + 3 * SECOND, streams::tick));
         assertThat(timedOut).hasSize(255).contains(new Effect.CloseStream(-1_000));
         assertThat(closes(timedOut, -1) || closes(timedOut, -1_001)).isFalse();
@@ -191,19 +191,19 @@ class NodeStreamsTest {
 
     @Test
     void anUnauthenticatedStreamThatDeclaresALargePacketIsClosed() {
-        effectsAt(0, () -> streams.accepted(-1, PEER));
+        effectsAt(0, () -> streams.onAccepted(-1, PEER));
         ByteBuffer large = ByteBuffer.allocate(4).putInt(1 << 20).flip();
-        assertThat(closes(effectsAt(0, () -> streams.bytes(-1, large)), -1)).isTrue();
+        assertThat(closes(effectsAt(0, () -> streams.onBytes(-1, large)), -1)).isTrue();
     }
 
     @Test
     void aFailedStreamIsReportedToItsProbeUnlessItWasAcked() {
         effectsAt(0, () -> streams.open(PEER, 7, new Message.Ping(7, 0, 0), SECOND));
-        effectsAt(0, () -> streams.closed(1, CloseReason.TIMED_OUT));
+        effectsAt(0, () -> streams.onClosed(1, CloseReason.TIMED_OUT));
         effectsAt(0, () -> streams.open(PEER, 8, new Message.Ping(8, 0, 0), SECOND));
-        effectsAt(0, () -> streams.connected(2));
-        effectsAt(0, () -> streams.bytes(2, frame(2)));
-        effectsAt(0, () -> streams.closed(2, CloseReason.REMOTE));
+        effectsAt(0, () -> streams.onConnected(2));
+        effectsAt(0, () -> streams.onBytes(2, frame(2)));
+        effectsAt(0, () -> streams.onClosed(2, CloseReason.REMOTE));
         assertThat(reports).containsExactly("probe 7 of " + PEER + " failed: TIMED_OUT", "messages of 2 from " + PEER);
     }
 }

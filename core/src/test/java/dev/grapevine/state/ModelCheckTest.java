@@ -70,7 +70,7 @@ class ModelCheckTest {
             for (Delta delta : delayed.deltas)
                 for (Segment segment : delta.segments()) {
                     text.append(segment.origin()).append(segment.from()).append('-');
-                    text.append(segment.to()).append('-').append(segment.need());
+                    text.append(segment.to()).append('-').append(segment.requiredVersion());
                     for (Segment.Item item : segment.items())
                         text.append(item.key()).append(item.entry() == null ? "omitted" : dots(item.entry()));
                 }
@@ -184,7 +184,7 @@ class ModelCheckTest {
             }
             if (!from.stores[node].collector.isEmpty()) {
                 World collected = from.copy(" n" + node + " collects tombstones while isolated");
-                collected.stores[node].collector.collect(from.stores[node].collector.cut(100));
+                collected.stores[node].collector.collect(from.stores[node].collector.requiredVersions(100));
                 successors.add(collected);
             }
         }
@@ -210,8 +210,8 @@ class ModelCheckTest {
     private static void send(StateStore from, StateStore to, boolean complete) {
         for (OriginLog log : from.logs.all()) {
             OriginLog remoteLog = to.logs.get(log.origin);
-            long peerVersion = remoteLog == null ? 0 : remoteLog.clock;
-            if (peerVersion >= log.collected || peerVersion >= log.clock) continue;
+            long peerVersion = remoteLog == null ? 0 : remoteLog.maxVersion;
+            if (peerVersion >= log.collected || peerVersion >= log.maxVersion) continue;
             reconcile(from, to);
             return;
         }
@@ -222,9 +222,9 @@ class ModelCheckTest {
         List<Backlog> backlogs = new ArrayList<>();
         for (OriginLog log : from.logs.all()) {
             OriginLog remoteLog = to.logs.get(log.origin);
-            long peerVersion = remoteLog == null ? 0 : remoteLog.clock;
-            if (log.clock > peerVersion || log.hasBeyond())
-                backlogs.add(new Backlog(log, Math.min(peerVersion, log.clock)));
+            long peerVersion = remoteLog == null ? 0 : remoteLog.maxVersion;
+            if (log.maxVersion > peerVersion || log.hasOutOfOrderUpdates())
+                backlogs.add(new Backlog(log, Math.min(peerVersion, log.maxVersion)));
         }
         if (backlogs.isEmpty()) return List.of();
         List<Delta> decoded = new ArrayList<>(); // encoded and decoded, which strips the bytes of large values
@@ -256,8 +256,8 @@ class ModelCheckTest {
             keys.addAll(replica.entries().keySet());
             keys.addAll(replica.pending.keySet());
         }
-        for (StateKey key : keys) to.reset(key, withoutBytes(from.known(key)), completed);
-        to.finishReset(completed, from.logs.vector(Set.of(), log -> log.collected));
+        for (StateKey key : keys) to.reconcile(key, withoutBytes(from.getMerged(key)), completed);
+        to.finishReconciliation(completed, from.logs.vector(Set.of(), log -> log.collected));
     }
 
     private static Entry withoutBytes(Entry entry) {

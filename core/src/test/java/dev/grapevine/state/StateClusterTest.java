@@ -532,7 +532,7 @@ class StateClusterTest {
                 for (Map.Entry<StateKey, Entry> entry : node.store().entries().entrySet())
                     assertThat(entry.getValue().isTombstone()
                                     && node.store().hasSeen(entry.getValue().context()))
-                            .as("seed %d: %s of %s", seed, entry, node.nodeState)
+                            .as("seed %d: %s of %s", seed, entry, node.nodeStateOrigin)
                             .isFalse();
         }
     }

@@ -16,23 +16,23 @@ class StateStoreTest {
         StateStore local = new StateStore();
         StateStore remote = new StateStore(); // partitioned from the local store after the first merge
         local.put(LOCAL, KEY, null, Value.of(new byte[] {1}), 0);
-        remote.merge(KEY, local.known(KEY));
+        remote.merge(KEY, local.getMerged(KEY));
         local.remove(LOCAL, KEY, null);
-        assertThat(local.collector.collect(local.collector.cut(10))).isOne();
-        assertThat(local.known(KEY)).isEqualTo(Entry.ABSENT);
+        assertThat(local.collector.collect(local.collector.requiredVersions(10))).isOne();
+        assertThat(local.getMerged(KEY)).isEqualTo(Entry.ABSENT);
         long version = remote.put(REMOTE, KEY, VersionVector.EMPTY, Value.of(new byte[] {2}), 0);
         remote.remove(REMOTE, KEY, VersionVector.EMPTY.with(REMOTE, version));
-        assertThat(remote.known(KEY).siblings()).hasSize(1);
+        assertThat(remote.getMerged(KEY).siblings()).hasSize(1);
 
-        local.merge(KEY, remote.known(KEY));
+        local.merge(KEY, remote.getMerged(KEY));
 
-        assertThat(local.known(KEY).isTombstone()).isTrue();
+        assertThat(local.getMerged(KEY).isTombstone()).isTrue();
         assertThat(local.repeatDeletes(LOCAL)).isTrue();
-        assertThat(local.known(KEY).context())
+        assertThat(local.getMerged(KEY).context())
                 .as("equal version vectors would imply equal values, so nothing would be sent")
-                .isNotEqualTo(remote.known(KEY).context());
-        remote.merge(KEY, local.known(KEY));
-        assertThat(remote.known(KEY)).isEqualTo(local.known(KEY));
+                .isNotEqualTo(remote.getMerged(KEY).context());
+        remote.merge(KEY, local.getMerged(KEY));
+        assertThat(remote.getMerged(KEY)).isEqualTo(local.getMerged(KEY));
         assertThat(remote.repeatDeletes(REMOTE)).isFalse();
         assertThat(local.repeatDeletes(LOCAL)).isFalse();
     }
@@ -45,22 +45,22 @@ class StateStoreTest {
         remote.put(REMOTE, StateKey.shared("mx", "gone"), null, Value.of(new byte[] {2}), 0);
         Stores.snapshot(remote).fill(local);
         remote.remove(REMOTE, StateKey.shared("mx", "gone"), null);
-        remote.collector.collect(remote.collector.cut(10));
+        remote.collector.collect(remote.collector.requiredVersions(10));
         Value large = Value.of(new byte[5000]);
         remote.put(REMOTE, KEY, null, large, 0);
         remote.put(REMOTE, StateKey.shared("mx", "new"), null, Value.of(new byte[6000]), 0);
-        local.reset(
+        local.reconcile(
                 StateKey.shared("mx", "gone"),
                 Entry.ABSENT,
                 Stores.snapshot(remote).completed());
         for (String name : List.of("k", "new")) {
             StateKey key = StateKey.shared("mx", name);
-            local.reset(
+            local.reconcile(
                     key,
-                    withoutBytes(remote.known(key)),
+                    withoutBytes(remote.getMerged(key)),
                     Stores.snapshot(remote).completed());
         }
-        local.finishReset(
+        local.finishReconciliation(
                 Stores.snapshot(remote).completed(), Stores.snapshot(remote).collected());
 
         List<Snapshot.Saved> saved = new ArrayList<>();

@@ -53,7 +53,7 @@ class StorageCodecTest {
     /** Encodes an entry and its large values as storage records, and loads them again. */
     static Saved roundTrip(Saved saved) {
         List<StorageRecord> records = new ArrayList<>();
-        for (Sibling sibling : saved.known().siblings())
+        for (Sibling sibling : saved.merged().siblings())
             if (sibling.value().id() != null && sibling.value().isPresent())
                 records.add(new StorageRecord(
                         StorageCodec.key(sibling.value().id()), sibling.value().bytes()));

@@ -24,7 +24,7 @@ final class Stores {
     static Snapshot snapshot(StateStore store) {
         List<Saved> items = new ArrayList<>();
         store.entries().forEach((key, entry) -> {
-            if (!store.visible.isInherited(key)) items.add(new Saved(key, store.known(key), entry));
+            if (!store.visible.isInherited(key)) items.add(new Saved(key, store.getMerged(key), entry));
         });
         store.pending.forEach((key, entry) -> {
             if (store.get(key) == null) items.add(new Saved(key, entry, Entry.ABSENT));

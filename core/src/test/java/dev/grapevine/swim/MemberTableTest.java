@@ -71,7 +71,7 @@ class MemberTableTest {
         int found = 0;
         for (int bucket = 0; bucket < 1 << bits; bucket++) {
             long from = (long) bucket << 64 - bits;
-            int[] rows = table.between(from, from + (-1L >>> bits));
+            int[] rows = table.rowsInRange(from, from + (-1L >>> bits));
             assertThat(rows).doesNotHaveDuplicates();
             for (int row : rows)
                 assertThat(TableDigest.bucket(table.hash(row), bits)).isEqualTo(bucket);
@@ -135,7 +135,7 @@ class MemberTableTest {
             List<Integer> expected = new ArrayList<>();
             for (int row = 0; row < table.size(); row++)
                 if (Long.compareUnsigned(table.hash(row) - from, to - from) <= 0) expected.add(row);
-            assertThat(table.between(from, to))
+            assertThat(table.rowsInRange(from, to))
                     .containsExactlyInAnyOrder(
                             expected.stream().mapToInt(Integer::intValue).toArray());
         }
