@@ -143,8 +143,9 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
             missing += ranges.size();
         }
         int peerCount = context.liveMembers() - 1;
-        boolean enoughResponses =
-                peerCount == 0 ? !context.isJoining() : requiredResponses > 0 && wait.missing.size() >= requiredResponses;
+        boolean enoughResponses = peerCount == 0
+                ? !context.isJoining()
+                : requiredResponses > 0 && wait.missing.size() >= requiredResponses;
         if (enoughResponses && missing == 0) {
             effects.add(new Effect.Complete<>(wait.id));
             return true;

@@ -336,7 +336,8 @@ public final class NodeMachine implements Machine {
     private void decode(ByteBuffer fields, int type) {
         Encodable message = read(type, fields, this::onMemberDecoded);
         if (message == null) return; // unknown type from a newer version
-        if (decoded.size() >= MAX_MESSAGES_PER_PACKET) throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
+        if (decoded.size() >= MAX_MESSAGES_PER_PACKET)
+            throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
         decoded.add(new TypedMessage(type, message));
     }
 

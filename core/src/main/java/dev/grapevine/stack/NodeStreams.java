@@ -154,7 +154,8 @@ final class NodeStreams {
     void onConnected(long id) {
         Stream stream = streams.get(id);
         if (stream == null || stream.closed) return;
-        if (stream.probeSequence >= 0) receiver.onProbeStream(new Membership.Input.StreamAccepted(stream.peer, stream.probeSequence));
+        if (stream.probeSequence >= 0)
+            receiver.onProbeStream(new Membership.Input.StreamAccepted(stream.peer, stream.probeSequence));
         if (stream.session.isReady()) start(stream);
     }
 
@@ -262,7 +263,8 @@ final class NodeStreams {
     }
 
     private void touch(Stream stream) {
-        idleTimers.set(stream.id, nowNanos + (stream.isProtocolStream ? PROTOCOL_IDLE_TIMEOUT_NANOS : IDLE_TIMEOUT_NANOS));
+        idleTimers.set(
+                stream.id, nowNanos + (stream.isProtocolStream ? PROTOCOL_IDLE_TIMEOUT_NANOS : IDLE_TIMEOUT_NANOS));
     }
 
     void onClosed(long id, CloseReason reason) {

@@ -71,7 +71,8 @@ final class PeerSessions {
     private int pendingBytes;
     private int[] validated = new int[MIN_VALIDATED]; // direct-mapped cache, indexed by address hash
     private final long addressSeed;
-    private final List<Long> identities = new ArrayList<>(); // identities under which peers may address this node, newest last
+    private final List<Long> identities =
+            new ArrayList<>(); // identities under which peers may address this node, newest last
     private @Nullable Member self;
     private int memberCount;
     private long resets;
@@ -207,8 +208,8 @@ final class PeerSessions {
         // Decryption failures are routine: a member that has not noticed a restart causes them too.
         if (!isConfigMismatch(reason) && reason != Reason.UNKNOWN_VERSION || reason == Reason.DECRYPTION_FAILED) return;
         if (reportedCounts[index] > 0 && nowNanos - reportedNanos[index] < REPORT_INTERVAL_NANOS) return;
-        effects.add(
-                new Effect.Publish(new NodeEvent.PacketsRejected(from, reason, badCounts[index] - reportedCounts[index])));
+        effects.add(new Effect.Publish(
+                new NodeEvent.PacketsRejected(from, reason, badCounts[index] - reportedCounts[index])));
         reportedCounts[index] = badCounts[index];
         reportedNanos[index] = nowNanos;
     }
@@ -298,7 +299,10 @@ final class PeerSessions {
     // Computes the stateless cookie of an address, which only a receiver at that address learns.
     private long cookie(Address address, long atNanos) {
         return secret.derive(
-                Purpose.COOKIE, address.high(), address.low(), atNanos / COOKIE_ROTATION_NANOS << 16 | address.port() & 0xFFFF);
+                Purpose.COOKIE,
+                address.high(),
+                address.low(),
+                atNanos / COOKIE_ROTATION_NANOS << 16 | address.port() & 0xFFFF);
     }
 
     private boolean isCookie(Address address, long echo) {

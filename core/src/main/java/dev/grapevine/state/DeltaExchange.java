@@ -152,7 +152,8 @@ final class DeltaExchange {
         Set<StateKey> keysInMessage = new HashSet<>(); // keys in earlier segments; never iterated
         for (Segment segment : delta.segments()) {
             Origin origin = segment.origin();
-            if (origin.equals(replica.nodeStateOrigin) || origin.equals(replica.sharedOrigin)) { // about this node's own updates
+            if (origin.equals(replica.nodeStateOrigin)
+                    || origin.equals(replica.sharedOrigin)) { // about this node's own updates
                 replica.refuteIfForged(origin.hash(), segment.lastVersion());
                 continue;
             }
@@ -182,6 +183,7 @@ final class DeltaExchange {
         // A large transfer is in progress. A full reconciliation now would send it twice.
         if (lastTruncatedDeltaNanos > 0 && replica.nowNanos - lastTruncatedDeltaNanos <= timeoutNanos) return false;
         // While this origin's updates still arrive, they usually fill the gap.
-        return (log.mayHaveGap() || log.ended && log.hasOutOfOrderUpdates()) && replica.nowNanos - log.changedNanos > timeoutNanos;
+        return (log.mayHaveGap() || log.ended && log.hasOutOfOrderUpdates())
+                && replica.nowNanos - log.changedNanos > timeoutNanos;
     }
 }

@@ -40,8 +40,9 @@ final class DeltaPacker {
 
         private static int pending(OriginLog log, long from) {
             int count = 0;
-            for (var slots = log.slotsAfter(from).keySet().iterator(); slots.hasNext() && count < MAX_BACKLOG_COUNT; count++)
-                slots.next();
+            for (var slots = log.slotsAfter(from).keySet().iterator();
+                    slots.hasNext() && count < MAX_BACKLOG_COUNT;
+                    count++) slots.next();
             return count;
         }
     }
@@ -145,7 +146,8 @@ final class DeltaPacker {
         long to = Math.max(from, Math.min(last, log.maxVersion));
         long requiredVersion = log.complete >= to && to >= log.requiredVersion ? 0 : log.requiredVersion;
         // A version that is not in the log was overwritten by a later one, which may lie anywhere after the truncation.
-        if (last != Long.MAX_VALUE && itemsUpToClock < to - from) requiredVersion = Math.max(requiredVersion, log.lastVersion());
+        if (last != Long.MAX_VALUE && itemsUpToClock < to - from)
+            requiredVersion = Math.max(requiredVersion, log.lastVersion());
         Segment.end(out, to - from, requiredVersion > to ? requiredVersion : 0, log.collected);
     }
 

@@ -44,7 +44,8 @@ final class FullReconciliation {
         final Address peer;
         final Map<StateKey, Entry> received = new LinkedHashMap<>(); // from the peer; ABSENT where it has none
         final Set<StateKey> localOnly = new LinkedHashSet<>();
-        final TreeSet<StateKey> changed = new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
+        final TreeSet<StateKey> changed =
+                new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
         int exchange;
         long deadlineNanos = Long.MAX_VALUE; // set once the differences are known
 
@@ -109,7 +110,9 @@ final class FullReconciliation {
 
     private void index(int limit) {
         int remaining = limit;
-        for (StateKey key = firstUnindexedKey; key != null; key = store.entries().higherKey(key)) {
+        for (StateKey key = firstUnindexedKey;
+                key != null;
+                key = store.entries().higherKey(key)) {
             firstUnindexedKey = key;
             if (remaining-- == 0) return;
             Entry entry = store.getMerged(key);
@@ -136,8 +139,9 @@ final class FullReconciliation {
 
     /** Starts a session with this peer, unless one is running or the backoff has not elapsed. */
     void start(Address peer) {
-        if (initiatorSession != null || replica.nowNanos < notBeforeNanos || replica.budget.available(replica.nowNanos) <= 0)
-            return;
+        if (initiatorSession != null
+                || replica.nowNanos < notBeforeNanos
+                || replica.budget.available(replica.nowNanos) <= 0) return;
         index(Integer.MAX_VALUE);
         initiatorSession = new InitiatorSession(peer);
 
@@ -165,7 +169,11 @@ final class FullReconciliation {
         session.localOnly.addAll(keys(ended.localOnly()));
         boolean allOthers = ended.method() == Method.FEW;
         long[] requestedIds = allOthers ? ids.toArray() : ended.remoteOnly();
-        request(session, allOthers, requestedIds, List.copyOf(session.changed)); // keys that changed after the comparison began
+        request(
+                session,
+                allOthers,
+                requestedIds,
+                List.copyOf(session.changed)); // keys that changed after the comparison began
     }
 
     private void request(InitiatorSession session, boolean allOthers, long[] requestedIds, List<StateKey> keys) {
@@ -229,7 +237,8 @@ final class FullReconciliation {
     private List<StateKey> arrivedMeanwhile(InitiatorSession session, VersionVector peerCompleted) {
         return session.changed.stream()
                 .filter(key -> !session.received.containsKey(key) && !session.localOnly.contains(key))
-                .filter(key -> store.getMerged(key).siblings().stream().anyMatch(sibling -> sibling.isCoveredBy(peerCompleted)))
+                .filter(key -> store.getMerged(key).siblings().stream()
+                        .anyMatch(sibling -> sibling.isCoveredBy(peerCompleted)))
                 .toList();
     }
 
@@ -239,7 +248,8 @@ final class FullReconciliation {
                 store.reconcile(key, remote, peerCompleted);
         });
         for (StateKey key : session.localOnly)
-            if (!session.received.containsKey(key) && !isOwnNodeState(key)) store.reconcile(key, Entry.ABSENT, peerCompleted);
+            if (!session.received.containsKey(key) && !isOwnNodeState(key))
+                store.reconcile(key, Entry.ABSENT, peerCompleted);
         boolean hadGap = mayHaveGap();
         // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
         store.finishReconciliation(
@@ -313,7 +323,9 @@ final class FullReconciliation {
                 VersionVector collected = store.logs.vector(session.referenced, log -> log.collected);
                 VersionVector ages = store.logs.ages(replica.nowNanos);
                 replica.send(
-                        peer, new Finished(exchange, session.sentCount, session.missingIds, completed, collected, ages), true);
+                        peer,
+                        new Finished(exchange, session.sentCount, session.missingIds, completed, collected, ages),
+                        true);
             }
         }
     }
@@ -342,7 +354,9 @@ final class FullReconciliation {
 
     long nextDeadlineNanos() {
         if (firstUnindexedKey != null) return nextIndexNanos;
-        return Math.min(reconciler.nextDeadlineNanos(), initiatorSession == null ? Long.MAX_VALUE : initiatorSession.deadlineNanos);
+        return Math.min(
+                reconciler.nextDeadlineNanos(),
+                initiatorSession == null ? Long.MAX_VALUE : initiatorSession.deadlineNanos);
     }
 
     void tick() {

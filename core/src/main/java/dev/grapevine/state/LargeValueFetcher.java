@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Fetches and serves the bytes of large values. Deltas have priority in the byte budget; large values get the rest. */
 final class LargeValueFetcher implements ContentTransfer.Owner {
-    private static final int LOST_AFTER_INTERVALS = 100; // gossip intervals without a chunk from any peer before a value may be declared lost
+    private static final int LOST_AFTER_INTERVALS =
+            100; // gossip intervals without a chunk from any peer before a value may be declared lost
 
     private final StateReplica replica;
     private final ContentTransfer transfers;

@@ -63,7 +63,8 @@ final class LiveView {
         BitSet remapped = new BitSet();
         for (int i = 0, earlierIndex = 0; i < size(); i++) {
             Member member = members.get(i);
-            while (earlierIndex < earlier.size() && earlier.members.get(earlierIndex).name().compareTo(member.name()) < 0) earlierIndex++;
+            while (earlierIndex < earlier.size()
+                    && earlier.members.get(earlierIndex).name().compareTo(member.name()) < 0) earlierIndex++;
             if (earlierIndex == earlier.size()) break;
             Member previous = earlier.members.get(earlierIndex);
             if (previous.name().equals(member.name())

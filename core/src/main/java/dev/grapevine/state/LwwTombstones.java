@@ -58,7 +58,9 @@ final class LwwTombstones {
         long nextRoundNanos = replica.nowNanos + replica.settings.intervalNanos();
         replica.timers.set(
                 StateReplica.Timer.EXPIRE_LWW_TOMBSTONES,
-                deletedAtNanos.size() > MAX_TOMBSTONES ? nextRoundNanos : Math.max(nextRoundNanos, oldest + graceNanos));
+                deletedAtNanos.size() > MAX_TOMBSTONES
+                        ? nextRoundNanos
+                        : Math.max(nextRoundNanos, oldest + graceNanos));
     }
 
     /** Converts the expired deletes to ordinary tombstones. */

@@ -26,8 +26,12 @@ final class OriginLog {
     private final List<Map.Entry<StateKey, Entry>> restored = new ArrayList<>(); // loaded from disk; indexed lazily
     // Allocated lazily, because most logs never need these two maps.
     private NavigableMap<StateKey, Long> heldKeys =
-            Collections.emptyNavigableMap(); // keys waiting for a large value, each with the value of complete when it began to wait
-    private NavigableMap<Long, Long> bufferedRanges = Collections.emptyNavigableMap(); // ranges that arrived out of order
+            Collections
+                    .emptyNavigableMap(); // keys waiting for a large value, each with the value of complete when it
+                                          // began to
+    // wait
+    private NavigableMap<Long, Long> bufferedRanges =
+            Collections.emptyNavigableMap(); // ranges that arrived out of order
     private long outOfOrderHash; // XOR of the hashes of the slots above maxVersion
     long lastDigest; // this log's current contribution to the registry's hash
 
@@ -62,7 +66,8 @@ final class OriginLog {
     /** Returns the version up to which every update is visible or was overwritten. */
     long visibleVersion() {
         long visibleVersion = complete;
-        if (!heldKeys.isEmpty()) for (long version : heldKeys.values()) visibleVersion = Math.min(visibleVersion, version);
+        if (!heldKeys.isEmpty())
+            for (long version : heldKeys.values()) visibleVersion = Math.min(visibleVersion, version);
         return visibleVersion;
     }
 
@@ -118,7 +123,12 @@ final class OriginLog {
 
     /** Returns whether the log is retired: its process has ended, and all its values were overwritten. */
     boolean isRetired() {
-        return ended && origin.shared() && slots.isEmpty() && restored.isEmpty() && heldKeys.isEmpty() && complete == maxVersion;
+        return ended
+                && origin.shared()
+                && slots.isEmpty()
+                && restored.isEmpty()
+                && heldKeys.isEmpty()
+                && complete == maxVersion;
     }
 
     /** Returns whether the log has anything to offer to peers. */
@@ -163,7 +173,8 @@ final class OriginLog {
     /** Moves a key's slot from version {@code old} to {@code version}; 0 stands for none. */
     void move(StateKey key, long old, long version) {
         if (old > 0 && slots().remove(old) != null && old > maxVersion) outOfOrderHash ^= Hash.mix(old);
-        if (version > 0 && slots().put(version, key) == null && version > maxVersion) outOfOrderHash ^= Hash.mix(version);
+        if (version > 0 && slots().put(version, key) == null && version > maxVersion)
+            outOfOrderHash ^= Hash.mix(version);
     }
 
     /** Returns this log's contribution to the registry's hash. */
@@ -178,7 +189,7 @@ final class OriginLog {
 
     @Override
     public String toString() {
-        return origin + " maxVersion " + maxVersion + " required " + requiredVersion + " complete " + complete + " collected " + collected
-                + " slots " + slots() + " held " + heldKeys;
+        return origin + " maxVersion " + maxVersion + " required " + requiredVersion + " complete " + complete
+                + " collected " + collected + " slots " + slots() + " held " + heldKeys;
     }
 }

@@ -217,7 +217,8 @@ final class Scuttlebutt {
         }
         for (OriginVersion entry : versions) {
             OriginLog log = logs.get(entry.origin());
-            boolean isAhead = log != null && (entry.version() < log.maxVersion || !isSame(entry, log) && log.hasOutOfOrderUpdates());
+            boolean isAhead = log != null
+                    && (entry.version() < log.maxVersion || !isSame(entry, log) && log.hasOutOfOrderUpdates());
             if (isAhead) offers.put(entry.origin(), entry.version());
             else offers.remove(entry.origin());
             ended.remove(entry.origin());

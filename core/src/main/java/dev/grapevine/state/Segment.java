@@ -33,7 +33,8 @@ public record Segment(Origin origin, long from, long to, long requiredVersion, l
          */
         @Nullable
         Item visitFields(Fields f, Origin writer, long previousVersion) {
-            long versionDelta = f.varint(Math.max(0, version - previousVersion), 0, Origin.MAX_VERSION - previousVersion);
+            long versionDelta =
+                    f.varint(Math.max(0, version - previousVersion), 0, Origin.MAX_VERSION - previousVersion);
             if (versionDelta == 0) return null;
             StateKey visited = key.visitFields(f, writer.node());
             Entry state = visitEntry(f, visited, writer, previousVersion + versionDelta);
@@ -74,7 +75,8 @@ public record Segment(Origin origin, long from, long to, long requiredVersion, l
         Iterator<Item> iterator = items.iterator();
         long previousVersion = start;
         for (Item next;
-                (next = (iterator.hasNext() ? iterator.next() : Item.END).visitFields(f, writer, previousVersion)) != null; ) {
+                (next = (iterator.hasNext() ? iterator.next() : Item.END).visitFields(f, writer, previousVersion))
+                        != null; ) {
             visitedItems.add(next);
             previousVersion = next.version();
         }
@@ -85,7 +87,8 @@ public record Segment(Origin origin, long from, long to, long requiredVersion, l
 
     /** Writes a segment's trailer, for {@link DeltaPacker}, which writes the items incrementally. */
     static void end(Fields out, long length, long requiredVersion, long collected) {
-        for (long number : new long[] {0, length, requiredVersion, collected}) out.varint(number, 0, Origin.MAX_VERSION);
+        for (long number : new long[] {0, length, requiredVersion, collected})
+            out.varint(number, 0, Origin.MAX_VERSION);
     }
 
     /** Returns an empty segment that tells a peer below {@code collected} to run a full reconciliation. */

@@ -64,10 +64,10 @@ final class StabilityTracker {
         @Nullable
         Address parent; // gets a reply once the whole subtree has acked
 
-        Watch(long id, List<OriginVersion> target, VersionVector own, long nowNanos) {
+        Watch(long id, List<OriginVersion> target, VersionVector localTarget, long nowNanos) {
             this.id = id;
             this.target = target;
-            this.localTarget = own;
+            this.localTarget = localTarget;
             sinceNanos = nowNanos;
             changedNanos = nowNanos;
         }
@@ -116,8 +116,8 @@ final class StabilityTracker {
     /** Returns the current version of an awaited write, which changes if the node state was rewritten. */
     private LocalWrite current(LocalWrite write) {
         Origin origin = write.origin();
-        boolean rewritten =
-                origin.node().equals(replica.nodeStateOrigin.node()) && origin.runId() < replica.nodeStateOrigin.runId();
+        boolean rewritten = origin.node().equals(replica.nodeStateOrigin.node())
+                && origin.runId() < replica.nodeStateOrigin.runId();
         return rewritten
                 ? new LocalWrite(write.key(), replica.nodeStateOrigin, store.visibleVersion(replica.nodeStateOrigin))
                 : write;
@@ -269,7 +269,8 @@ final class StabilityTracker {
 
     private void send(Address to, Watch watch, boolean reply, int subtree) {
         replica.send(
-                to, new StateMessage.Watch(watch.id, view.hash(), watch.target, watch.acks.toByteArray(), reply, subtree));
+                to,
+                new StateMessage.Watch(watch.id, view.hash(), watch.target, watch.acks.toByteArray(), reply, subtree));
     }
 
     void onMessage(Address from, StateMessage.Watch message) {
@@ -377,7 +378,8 @@ final class StabilityTracker {
             int majority = replica.members.all().size() / 2 + 1;
             int required =
                     wait.members > 0 ? wait.members : wait.members == 0 ? majority : Math.max(majority, view.size());
-            int replicas = membersWith(wait.write.origin(), wait.write.version()).cardinality();
+            int replicas =
+                    membersWith(wait.write.origin(), wait.write.version()).cardinality();
             if (replicas < required) continue;
             iterator.remove();
             replica.complete(wait.id, new ReplicationProgress(view.names(), replicas, wait.viewChanged));

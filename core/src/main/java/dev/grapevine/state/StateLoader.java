@@ -97,6 +97,7 @@ final class StateLoader {
     void fill(StateStore store, Origin localOrigin) {
         for (Origin origin : origins()) store.logs.of(origin); // creates the logs oldest first
         snapshot().fill(store);
-        new Snapshot(store.renumberNodeState(localOrigin, nodeState), VersionVector.EMPTY, VersionVector.EMPTY).fill(store);
+        new Snapshot(store.renumberNodeState(localOrigin, nodeState), VersionVector.EMPTY, VersionVector.EMPTY)
+                .fill(store);
     }
 }

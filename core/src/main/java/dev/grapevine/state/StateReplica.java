@@ -185,7 +185,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
             case StateCommand.Write write -> writes.submit(id, write);
             case StateCommand.Increment increment -> writes.submit(id, increment);
             case StateCommand.AwaitReplication(StateKey key, long runId, long version, int replicas) -> {
-                Origin origin = key.isShared() ? Origin.writer(runId) : new Origin(nodeStateOrigin.node(), runId, false);
+                Origin origin =
+                        key.isShared() ? Origin.writer(runId) : new Origin(nodeStateOrigin.node(), runId, false);
                 stability.addWait(id, new LocalWrite(key, origin, version), replicas);
             }
             case StateCommand.TrackConvergence() -> {

@@ -37,7 +37,8 @@ public final class StateStore {
     final VisibleEntries visible = new VisibleEntries();
     final OriginLogRegistry logs = new OriginLogRegistry();
     final LargeValueStore largeValues = new LargeValueStore();
-    final TreeMap<StateKey, Entry> pending = new TreeMap<>(); // merged, but not visible until the bytes of their large values arrive
+    final TreeMap<StateKey, Entry> pending =
+            new TreeMap<>(); // merged, but not visible until the bytes of their large values arrive
     final TombstoneCollector collector;
     Listener listener = (key, before, after) -> {};
     private final TreeSet<StateKey> deletesToRepeat =
@@ -140,7 +141,8 @@ public final class StateStore {
         nodeState.sort((first, second) -> first.getKey().compareTo(second.getKey())); // usually already sorted
         List<Saved> numbered = new ArrayList<>(nodeState.size());
         nodeState.forEach(item -> {
-            Entry entry = Entry.ofSingleWrite(new Sibling(localOrigin, before + numbered.size() + 1, 0, item.getValue()));
+            Entry entry =
+                    Entry.ofSingleWrite(new Sibling(localOrigin, before + numbered.size() + 1, 0, item.getValue()));
             numbered.add(new Saved(item.getKey(), entry, entry));
         });
         return numbered;
@@ -251,7 +253,8 @@ public final class StateStore {
                 // missing up to here.
                 to = Math.min(to, item.version() - 1);
                 requiredVersion = Math.max(
-                        requiredVersion, Math.max(segment.to(), segment.items().getLast().version()));
+                        requiredVersion,
+                        Math.max(segment.to(), segment.items().getLast().version()));
             }
         }
         log.advance(segment.from(), to, requiredVersion);

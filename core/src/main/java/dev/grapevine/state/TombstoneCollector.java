@@ -27,7 +27,9 @@ final class TombstoneCollector {
     }
 
     int tombstones() {
-        return (int) candidates.stream().filter(key -> store.getMerged(key).isTombstone()).count();
+        return (int) candidates.stream()
+                .filter(key -> store.getMerged(key).isTombstone())
+                .count();
     }
 
     /** Updates the candidates after a key's entry changed. */

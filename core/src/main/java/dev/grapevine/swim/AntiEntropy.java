@@ -45,7 +45,9 @@ final class AntiEntropy {
         long sinceChangeNanos = context.nowNanos - context.changedNanos;
         boolean isDue = isCatchingUp()
                 ? sinceChangeNanos >= gossipIntervalNanos / 4 && sinceSyncNanos >= gossipIntervalNanos / 4
-                : sinceSyncNanos >= context.settings.probeIntervalNanos() && sinceChangeNanos >= 2 * gossipIntervalNanos && context.queue.isEmpty();
+                : sinceSyncNanos >= context.settings.probeIntervalNanos()
+                        && sinceChangeNanos >= 2 * gossipIntervalNanos
+                        && context.queue.isEmpty();
         if (isDue || sinceSyncNanos >= FORCED_SYNC_INTERVALS * context.settings.probeIntervalNanos()) request(from);
     }
 

@@ -21,10 +21,12 @@ final class FlapDamper {
     private static final int REFUTATION_WINDOW_INTERVALS = 30;
     private static final int MAX_HISTORY = 16;
     private static final int HOLD_DOWN_INTERVALS = 30;
-    private static final int HOLD_DOWN_ACKS = 20; // elapsed time alone is weak evidence, because a degraded node probes rarely
+    private static final int HOLD_DOWN_ACKS =
+            20; // elapsed time alone is weak evidence, because a degraded node probes rarely
     private static final int MAX_DOUBLINGS = 4;
     private static final int MAX_HOLD_DOWNS = 10; // after this many hold-down times the node rejoins regardless
-    private static final int PARTITION_MEMBERS = 3; // with fewer, a few degraded nodes could look like a partition to each other
+    private static final int PARTITION_MEMBERS =
+            3; // with fewer, a few degraded nodes could look like a partition to each other
     private static final int PARTITION_WINDOW_INTERVALS = 120;
 
     private final MembershipContext context;

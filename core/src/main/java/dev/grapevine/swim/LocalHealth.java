@@ -142,7 +142,9 @@ final class LocalHealth {
         if (!context.view().needsAgreement()) return true;
         int otherPeers = context.table.live() - 2;
         long maxSilenceNanos = context.settings.probeIntervalNanos() * Math.min(60, 5L * otherPeers);
-        return otherPeers <= 0 || lastReceivedNanos >= sinceNanos || context.nowNanos - lastReceivedNanos >= maxSilenceNanos;
+        return otherPeers <= 0
+                || lastReceivedNanos >= sinceNanos
+                || context.nowNanos - lastReceivedNanos >= maxSilenceNanos;
     }
 
     /**

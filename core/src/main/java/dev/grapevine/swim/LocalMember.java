@@ -80,7 +80,8 @@ final class LocalMember {
     /** Handles a peer's report of this node's source address. */
     void onObservedAddress(Address address, Route peer) {
         // A peer on the same host reaches every local address, even ones that other hosts cannot.
-        for (Address local : interfaces) if (local.withPort(0).equals(peer.address().withPort(0))) return;
+        for (Address local : interfaces)
+            if (local.withPort(0).equals(peer.address().withPort(0))) return;
         observedAddress = address;
         if (addressConfirmed || !interfaces.contains(address)) return; // the packet went through a NAT
         addressConfirmed = true;
@@ -149,7 +150,8 @@ final class LocalMember {
             announce(context.self.member.supersede(incarnation));
             // Send the refutation straight to the sender, ahead of gossip.
             context.send(from, new Update.Alive(context.self.member, 0));
-        } else if (incarnation > self.incarnation() || incarnation == self.incarnation() && !hasSameAddressAndTags(claim, self)) {
+        } else if (incarnation > self.incarnation()
+                || incarnation == self.incarnation() && !hasSameAddressAndTags(claim, self)) {
             // Same generation but a different record: it is from an earlier run or a cloned host.
             announce(self.supersede(incarnation));
             if (other != null) challenge(other, from);

@@ -86,11 +86,7 @@ final class MemberAnnouncer {
         // Each side of a healed partition knows its own members best, so it has its own tree.
         boolean toReturned = kind == Kind.RETURNED && new Announcement(kind, members, true).isFor(context.self.row);
         Range range = new Range(announce.from(), announce.to());
-        forward(
-                new Announcement(kind, members, toReturned),
-                range,
-                fanout(kind),
-                context.table.hash(context.self.row));
+        forward(new Announcement(kind, members, toReturned), range, fanout(kind), context.table.hash(context.self.row));
     }
 
     private int fanout(Kind kind) {
@@ -161,8 +157,8 @@ final class MemberAnnouncer {
         boolean byStream = bytes > PACKET_BYTES;
         if (byStream) sequence = (sequence + 1) % SEQUENCES;
         int messageSequence = byStream ? FIRST_SEQUENCE + sequence : 0;
-        Announce message =
-                new Announce(messageSequence, subtree.from(), subtree.to(), announcement.kind, announcement.members, others);
+        Announce message = new Announce(
+                messageSequence, subtree.from(), subtree.to(), announcement.kind, announcement.members, others);
         if (!byStream) {
             context.send(child.address(), message);
             return;

@@ -79,7 +79,8 @@ final class MemberList {
             return false;
         }
         if (row < 0) {
-            if (claim.status() == Status.LEFT || hasTombstone(claim, from)) return false; // an unknown member that has left is not added
+            if (claim.status() == Status.LEFT || hasTombstone(claim, from))
+                return false; // an unknown member that has left is not added
             Member joined = claim.withStatus(Status.ALIVE, claim.incarnation());
             order.add(context.table.add(joined, context.provenance(from.address(), hops)));
             version++;

@@ -242,9 +242,12 @@ public final class Membership {
         // short pause it can wait to be suspected, and a node that pauses often must not flood the cluster with
         // incarnations.
         long probeIntervalNanos = context.settings.probeIntervalNanos();
-        boolean bumpedRecently = context.nowNanos - lastIncarnationBumpNanos < MIN_INCARNATION_BUMP_INTERVALS * probeIntervalNanos;
-        if (pauseNanos < LONG_PAUSE_INTERVALS * probeIntervalNanos || bumpedRecently || leaving || context.flapDamper.isQuarantined())
-            return;
+        boolean bumpedRecently =
+                context.nowNanos - lastIncarnationBumpNanos < MIN_INCARNATION_BUMP_INTERVALS * probeIntervalNanos;
+        if (pauseNanos < LONG_PAUSE_INTERVALS * probeIntervalNanos
+                || bumpedRecently
+                || leaving
+                || context.flapDamper.isQuarantined()) return;
         lastIncarnationBumpNanos = context.nowNanos;
         self.incrementIncarnation();
     }

@@ -28,7 +28,8 @@ final class PartialView implements ViewStrategy {
     private final AntiEntropy antiEntropy;
     private final HyParView overlay;
     private final List<HyParView.Effect> output = new ArrayList<>();
-    private final Map<Address, Long> lostNeighbors = new LinkedHashMap<>(); // unreachable former neighbors, and since when
+    private final Map<Address, Long> lostNeighbors =
+            new LinkedHashMap<>(); // unreachable former neighbors, and since when
     private @Nullable Member sender; // of the current message
     private @Nullable Address probedPassive; // a passive peer that has not acked yet
 
@@ -136,7 +137,8 @@ final class PartialView implements ViewStrategy {
     @Override
     public void onProbeFailed(MemberState neighbor, List<Observation> observations) {
         Address address = neighbor.member.address();
-        if (lostNeighbors.size() >= MAX_LOST_NEIGHBORS) lostNeighbors.remove(lostNeighbors.keySet().iterator().next());
+        if (lostNeighbors.size() >= MAX_LOST_NEIGHBORS)
+            lostNeighbors.remove(lostNeighbors.keySet().iterator().next());
         lostNeighbors.put(address, context.nowNanos);
         handle(new Input.Unreachable(address));
     }
@@ -149,7 +151,8 @@ final class PartialView implements ViewStrategy {
     public void onProbeInterval() {
         if (context.random.nextInt(SHUFFLE_INTERVALS) != 0) return;
         lostNeighbors.values().removeIf(since -> context.nowNanos - since > context.settings.reapFailedAfterNanos());
-        if (!lostNeighbors.isEmpty()) join(List.copyOf(lostNeighbors.keySet()).get(context.random.nextInt(lostNeighbors.size())));
+        if (!lostNeighbors.isEmpty())
+            join(List.copyOf(lostNeighbors.keySet()).get(context.random.nextInt(lostNeighbors.size())));
         if (probedPassive != null) handle(new Input.Unreachable(probedPassive));
         List<Address> passive = overlay.passive();
         probedPassive = passive.isEmpty() ? null : passive.get(context.random.nextInt(passive.size()));

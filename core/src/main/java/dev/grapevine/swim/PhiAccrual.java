@@ -12,7 +12,7 @@ import java.util.Locale;
  */
 final class PhiAccrual {
     private static final double LN_10 = Math.log(10);
-    private static final int WINDOW = 50; // EWMA: a sample's weight falls to a third after this many responses
+    private static final int EWMA_WINDOW = 50; // EWMA: a sample's weight falls to a third after this many responses
     private static final int OUTAGE_INTERVALS = 5; // a longer silence is an outage, not a slow response
     private static final int MIN_MEAN_DIVISOR = 20; // the mean is at least the probe interval divided by this
 
@@ -33,7 +33,7 @@ final class PhiAccrual {
     void onResponse(long nowNanos) {
         double elapsed = nowNanos - probedNanos;
         if (probedNanos >= 0 && elapsed <= OUTAGE_INTERVALS * settings.probeIntervalNanos())
-            meanSquare += (elapsed * elapsed - meanSquare) / WINDOW;
+            meanSquare += (elapsed * elapsed - meanSquare) / EWMA_WINDOW;
         probedNanos = -1;
     }
 

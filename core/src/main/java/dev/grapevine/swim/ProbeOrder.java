@@ -15,18 +15,20 @@ import java.util.BitSet;
  */
 final class ProbeOrder {
     private static final int REMOVED = -1;
-    private static final long ROW_BITS = (1 << 24) - 1; // of a ring position; the upper bits come from the hash
-    private static final int MIXES = 4;
+    private static final long ROW_MASK =
+            (1 << 24) - 1; // the low bits of a ring position; the high bits come from the name hash
+    private static final int MIX_ROUNDS = 4;
 
     private final MemberTable table;
     private final int self;
-    private final BitSet listed = new BitSet(); // the contents of rows, as a set
-    private int[] rows = new int[16]; // of the other members: first those on the ring, then newcomers
+    private final BitSet listed = new BitSet(); // the rows that are in the order, as a set
+    private int[] rows =
+            new int[16]; // the other members: first those on the ring, then those added since the last rebuild
     private int size;
-    private int onRing;
-    private int selfIndex; // members on the ring before this node
+    private int ringSize;
+    private int selfIndex; // number of members on the ring before this node
     private int nextIndex; // the index after the last probed member
-    private long lastPosition; // of that member
+    private long lastPosition; // ring position of the last probed member
     private long lastPeriod;
 
     /** Creates the order; {@code self} is this node's own row. */
@@ -62,11 +64,11 @@ final class ProbeOrder {
      * @param period probe intervals since the epoch, by the wall clock
      */
     int next(long period) {
-        boolean inStep = period == lastPeriod + 1;
+        boolean isNextPeriod = period == lastPeriod + 1;
         lastPeriod = period;
-        if (!inStep) return nextOnRing();
+        if (!isNextPeriod) return nextOnRing();
         rebuild();
-        return size == 0 ? -1 : take(selfIndex + shuffled(Math.floorMod(period, size), Math.floorDiv(period, size)));
+        return size == 0 ? -1 : select(selfIndex + shuffled(Math.floorMod(period, size), Math.floorDiv(period, size)));
     }
 
     /**
@@ -75,10 +77,10 @@ final class ProbeOrder {
      */
     int nextOnRing() {
         rebuild();
-        return size == 0 ? -1 : take(nextIndex);
+        return size == 0 ? -1 : select(nextIndex);
     }
 
-    private int take(int index) {
+    private int select(int index) {
         int row = rows[index % size];
         nextIndex = index % size + 1;
         lastPosition = position(row);
@@ -87,8 +89,8 @@ final class ProbeOrder {
 
     /** Drops dead members and puts new ones on the ring. Runs at most once per probe, so a mass join stays cheap. */
     private void rebuild() {
-        int others = table.live() - (table.member(self).isLive() ? 1 : 0);
-        if (onRing == size && size == others) return;
+        int livePeers = table.live() - (table.member(self).isLive() ? 1 : 0);
+        if (ringSize == size && size == livePeers) return;
         long[] positions = new long[size];
         int live = 0;
         int sorted = 0;
@@ -97,18 +99,18 @@ final class ProbeOrder {
             if (row == REMOVED) continue;
             if (table.member(row).isLive()) positions[live++] = position(row);
             else listed.clear(row);
-            if (i < onRing) sorted = live;
+            if (i < ringSize) sorted = live;
         }
         Arrays.sort(positions, sorted, live);
         Arrays.sort(positions, 0, live); // only merges the two runs
-        for (int i = 0; i < live; i++) rows[i] = (int) (positions[i] & ROW_BITS);
-        size = onRing = live;
+        for (int i = 0; i < live; i++) rows[i] = (int) (positions[i] & ROW_MASK);
+        size = ringSize = live;
         selfIndex = -1 - Arrays.binarySearch(positions, 0, live, position(self));
-        nextIndex = -1 - Arrays.binarySearch(positions, 0, live, lastPosition | ROW_BITS);
+        nextIndex = -1 - Arrays.binarySearch(positions, 0, live, lastPosition | ROW_MASK);
     }
 
     private long position(int row) {
-        return table.hash(row) & ~ROW_BITS | row;
+        return table.hash(row) & ~ROW_MASK | row;
     }
 
     /**
@@ -120,8 +122,8 @@ final class ProbeOrder {
         long mask = (1L << bits) - 1;
         long value = index;
         do { // cycle walking: each step permutes 0..mask, and values beyond the size are permuted again
-            for (int i = 0; i < MIXES; i++) {
-                long key = Hash.mix(round * MIXES + i);
+            for (int i = 0; i < MIX_ROUNDS; i++) {
+                long key = Hash.mix(round * MIX_ROUNDS + i);
                 value = (value * (key | 1) + (key >>> Integer.SIZE)) & mask;
                 value ^= value >>> ((bits + 1) / 2);
             }

@@ -61,14 +61,14 @@ final class Prober {
         long requestedNanos;
 
         int digest; // sent in the last ping
-        boolean restarted; // whether the current timeout was restarted after a local pause
+        boolean timeoutRestarted; // whether the current timeout was restarted after a local pause
         boolean udpTimedOut;
         boolean tcpFailed;
         boolean tcpStarted;
         boolean tcpAccepted;
         boolean refused;
         // Relays that sent a nack. A set, because the network may deliver a nack twice.
-        Set<Address> nacked = Set.of(); // only looked up and counted, never iterated
+        Set<Address> nacked = Set.of(); // never iterated, so hash order does not matter
 
         Probe(int sequence, MemberState state, Purpose purpose, long startedNanos, Consumer<Boolean> callback) {
             this.sequence = sequence;
@@ -84,7 +84,7 @@ final class Prober {
     /** An indirect probe on behalf of another node. */
     private record Relay(Route requester, int requesterSequence, Address target, long endNanos) {}
 
-    private static final int MAX_RELAYS = 256;
+    private static final int MAX_RELAYED_PROBES = 256;
     private static final int MAX_PROBES = 1_024; // limits the probes that anti-entropy triggers
     private static final int SEQUENCES = 1 << 14; // two bytes as a varint
     private static final int CANDIDATES_PER_RELAY = 3;
@@ -116,7 +116,7 @@ final class Prober {
 
     // ---- probing ----
 
-    /** Probes a member, unless a probe for that purpose runs already. Returns whether it began. */
+    /** Probes a member, unless a probe for the same purpose is already running. Returns whether a probe was started. */
     boolean probe(MemberState state, Purpose purpose) {
         return probe(state, purpose, acked -> {});
     }
@@ -201,7 +201,7 @@ final class Prober {
             return;
         }
         probe.udpTimedOut = true;
-        probe.restarted = false;
+        probe.timeoutRestarted = false;
         observe(probe, ProbeType.UDP, "", ProbeResult.TIMEOUT);
         long timeout = timeout(probe.state);
         if (isReconnect(probe.purpose)) {
@@ -322,9 +322,9 @@ final class Prober {
     void onPause() {
         for (Probe probe : probes.values()) {
             if (probe.state.phiAccrual != null) probe.state.phiAccrual.onPause(context.nowNanos);
-            if (!probe.restarted)
+            if (!probe.timeoutRestarted)
                 context.timers.set(new Timer.ProbeTimeout(probe.sequence), context.nowNanos + timeout(probe.state));
-            probe.restarted = true;
+            probe.timeoutRestarted = true;
         }
     }
 
@@ -416,7 +416,7 @@ final class Prober {
 
     void onPingRequest(Message.PingRequest request, Route from) {
         relays.values().removeIf(relay -> relay.endNanos() < context.nowNanos);
-        if (relays.size() >= MAX_RELAYS || request.address().equals(context.self.member.address())) return;
+        if (relays.size() >= MAX_RELAYED_PROBES || request.address().equals(context.self.member.address())) return;
         int relaySequence = nextSequence();
         long timeout =
                 rtt.timeoutNanos(0, context.settings.minProbeTimeoutNanos(), context.settings.maxProbeTimeoutNanos());

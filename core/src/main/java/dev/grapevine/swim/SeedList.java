@@ -24,7 +24,7 @@ final class SeedList {
         final boolean needsResolving;
         List<Address> addresses;
         int attempts;
-        boolean responded; // only with a partial view
+        boolean responded; // set only with a partial view
 
         Seed(boolean configured, String host, int port, List<Address> addresses) {
             this.configured = configured;
@@ -39,13 +39,13 @@ final class SeedList {
         }
     }
 
-    private static final int MAX_DOUBLINGS = 6;
-    private static final int MAX_DOUBLINGS_ALONE = 3;
+    private static final int MAX_BACKOFF_SHIFT = 6;
+    private static final int MAX_BACKOFF_SHIFT_ALONE = 3;
     private static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
     private static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
 
     private final MembershipContext context;
-    private final int defaultPort; // the one on which this node listens
+    private final int defaultPort; // this node's own port
     private final List<Seed> seeds = new ArrayList<>();
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
     private boolean hasJoined;
@@ -78,7 +78,8 @@ final class SeedList {
         hasJoined |= context.table.size() > 1;
         if (hasJoined) return false;
         for (Seed seed : seeds)
-            if (seed.configured && (seed.addresses.isEmpty() || !ownAddresses.containsAll(missing(seed)))) return true;
+            if (seed.configured && (seed.addresses.isEmpty() || !ownAddresses.containsAll(unjoinedAddresses(seed))))
+                return true;
         return false;
     }
 
@@ -142,10 +143,12 @@ final class SeedList {
         contact(seed);
         // Once in a cluster, a missing seed may be in another partition, so back off further than when alone. The first
         // retries are fast, because a packet may be lost, and a busy seed replies through other members.
-        int doublings = Math.min(
-                seed.attempts++ - FAST_ATTEMPTS, context.table.live() > 1 ? MAX_DOUBLINGS : MAX_DOUBLINGS_ALONE);
-        long backoff =
-                doublings < 0 ? context.settings.seedRetryNanos() / 4 : context.settings.seedRetryNanos() << doublings;
+        int backoffShift = Math.min(
+                seed.attempts++ - FAST_ATTEMPTS,
+                context.table.live() > 1 ? MAX_BACKOFF_SHIFT : MAX_BACKOFF_SHIFT_ALONE);
+        long backoff = backoffShift < 0
+                ? context.settings.seedRetryNanos() / 4
+                : context.settings.seedRetryNanos() << backoffShift;
         context.timers.set(new Timer.SeedDue(index), context.nowNanos + context.jittered(backoff));
     }
 
@@ -161,19 +164,20 @@ final class SeedList {
     }
 
     private void contact(Seed seed) {
-        List<Address> missing = missing(seed);
-        for (int contacted = 0; contacted < MAX_CONTACTS && !missing.isEmpty(); contacted++) {
-            int index = missing.size() <= MAX_CONTACTS - contacted ? 0 : context.random.nextInt(missing.size());
-            Address address = missing.remove(index);
+        List<Address> unjoined = unjoinedAddresses(seed);
+        for (int contacted = 0; contacted < MAX_CONTACTS && !unjoined.isEmpty(); contacted++) {
+            int index = unjoined.size() <= MAX_CONTACTS - contacted ? 0 : context.random.nextInt(unjoined.size());
+            Address address = unjoined.remove(index);
             context.view().contactSeed(address, seed.attempts >= FAST_ATTEMPTS);
         }
     }
 
     /** Returns the seed's addresses that have no known live member. */
-    private List<Address> missing(Seed seed) {
-        List<Address> missing = new ArrayList<>();
-        for (Address address : seed.addresses) if (!missing.contains(address) && !isLive(address)) missing.add(address);
-        return missing;
+    private List<Address> unjoinedAddresses(Seed seed) {
+        List<Address> unjoined = new ArrayList<>();
+        for (Address address : seed.addresses)
+            if (!unjoined.contains(address) && !isLive(address)) unjoined.add(address);
+        return unjoined;
     }
 
     private boolean isLive(Address address) {

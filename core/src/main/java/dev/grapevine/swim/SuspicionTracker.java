@@ -29,7 +29,7 @@ final class SuspicionTracker {
     private record SuspicionStart(long atNanos, MemberState suspect, String reporter, boolean reliable) {}
 
     private static final int FLAKY_WINDOW_INTERVALS = 30;
-    private static final int FLAKY_REPORTERS = 4; // each in a separate suspicion
+    private static final int FLAKY_REPORTERS = 4; // distinct reporters, each in a separate suspicion
     private static final int FLAKY_MIN_MEMBERS = 8; // in smaller clusters reporters are not independent
     private static final int MAX_RECENT = 1 << 16;
     private static final int BUSY_GRACE_INTERVALS = 5; // minimum time for an overloaded process to refute
@@ -39,8 +39,8 @@ final class SuspicionTracker {
 
     private final MembershipContext context;
     private final MemberList memberList;
-    private final ArrayDeque<SuspicionStart> recent = new ArrayDeque<>(); // recent ones, oldest first
-    private long reconnectedNanos = Long.MIN_VALUE / 2;
+    private final ArrayDeque<SuspicionStart> recentSuspicions = new ArrayDeque<>(); // oldest first
+    private long lastReconnectNanos = Long.MIN_VALUE / 2;
 
     SuspicionTracker(MembershipContext context, MemberList memberList) {
         this.context = context;
@@ -54,21 +54,22 @@ final class SuspicionTracker {
     void onProbeFailed(MemberState state, List<Observation> observations) {
         Member member = state.member;
         if (!member.isLive()) return;
-        List<String> others = context.health.isHealthy() && !Suspicion.hasResult(observations, ProbeResult.BUSY)
+        List<String> otherReporters = context.health.isHealthy() && !Suspicion.hasResult(observations, ProbeResult.BUSY)
                 ? flakyReporters(state)
                 : List.of();
         Suspicion running = state.suspicion;
         boolean isNew = running == null;
-        if (running == null) running = begin(state, member.incarnation(), context.selfName(), observations, null, 0);
+        if (running == null)
+            running = startSuspicion(state, member.incarnation(), context.selfName(), observations, null, 0);
         else running.addObservations(observations);
         boolean isFirstReporter = running.reporter().equals(context.selfName());
-        if (!others.isEmpty()) {
-            for (String other : others) running.confirm(other, FailureReport.MAX_CONFIRMERS);
-            declareFailed(state, running, "flaky: recently suspected by " + others.size() + " other members");
+        if (!otherReporters.isEmpty()) {
+            for (String other : otherReporters) running.confirm(other, FailureReport.MAX_CONFIRMERS);
+            declareFailed(state, running, "flaky: recently suspected by " + otherReporters.size() + " other members");
             return;
         }
-        // The kernel accepts connections even for an overloaded or stopped process, so this one is gone. Forging the
-        // RST would require the TCP sequence number.
+        // The kernel accepts connections even for an overloaded or stopped process, so a refused connection means that
+        // the process is gone. Forging the RST would require the TCP sequence number.
         if (!isFirstReporter
                 && Suspicion.hasResult(observations, ProbeResult.REFUSED)
                 && context.health.failureDelayNanos() == 0) {
@@ -88,14 +89,14 @@ final class SuspicionTracker {
                     new Message.ConfirmRequest(member.name(), member.generation(), member.incarnation()));
     }
 
-    void onSuspect(Update.Suspect claim, Route from) {
-        MemberState state = context.table.state(claim.name());
+    void onSuspect(Update.Suspect update, Route from) {
+        MemberState state = context.table.state(update.name());
         if (state == context.self) {
-            onSelfSuspected(claim.generation(), claim.incarnation(), from);
+            onSelfSuspected(update.generation(), update.incarnation(), from);
             return;
         }
-        if (state == null || !state.member.isLive() || state.member.generation() != claim.generation()) return;
-        suspect(state, claim.incarnation(), claim.reporter(), claim.hops(), from);
+        if (state == null || !state.member.isLive() || state.member.generation() != update.generation()) return;
+        suspect(state, update.incarnation(), update.reporter(), update.hops(), from);
     }
 
     /** Handles a suspicion of this node itself. */
@@ -114,7 +115,7 @@ final class SuspicionTracker {
             context.disseminate(
                     new Update.Suspect(member.name(), member.generation(), incarnation, reporter, hops).forwarded());
         } else if (member.isOlderThan(member.generation(), incarnation, Status.SUSPECT))
-            begin(state, incarnation, reporter, List.of(), from.address(), hops);
+            startSuspicion(state, incarnation, reporter, List.of(), from.address(), hops);
     }
 
     /** Returns whether that member's suspicions count: it must be alive and must not have refuted recently. */
@@ -129,10 +130,11 @@ final class SuspicionTracker {
 
     private void recordStart(MemberState suspect, String reporter) {
         long from = context.nowNanos - FLAKY_WINDOW_INTERVALS * context.settings.probeIntervalNanos();
-        while (!recent.isEmpty() && (recent.getFirst().atNanos() < from || recent.size() >= MAX_RECENT))
-            recent.removeFirst();
+        while (!recentSuspicions.isEmpty()
+                && (recentSuspicions.getFirst().atNanos() < from || recentSuspicions.size() >= MAX_RECENT))
+            recentSuspicions.removeFirst();
         boolean reliable = reporter.equals(context.selfName()) ? context.health.isHealthy() : isReliable(reporter);
-        recent.addLast(new SuspicionStart(context.nowNanos, suspect, reporter, reliable));
+        recentSuspicions.addLast(new SuspicionStart(context.nowNanos, suspect, reporter, reliable));
     }
 
     /**
@@ -142,12 +144,13 @@ final class SuspicionTracker {
      */
     private List<String> flakyReporters(MemberState state) {
         int live = context.table.live();
-        if (context.health.isSelfPreserving() || live < FLAKY_MIN_MEMBERS || recent.size() < FLAKY_REPORTERS - 1)
-            return List.of();
+        if (context.health.isSelfPreserving()
+                || live < FLAKY_MIN_MEMBERS
+                || recentSuspicions.size() < FLAKY_REPORTERS - 1) return List.of();
         long from = context.nowNanos - FLAKY_WINDOW_INTERVALS * context.settings.probeIntervalNanos();
         List<String> reporters = new ArrayList<>();
-        Set<MemberState> suspects = new HashSet<>(); // only counted
-        for (SuspicionStart start : recent) {
+        Set<MemberState> suspects = new HashSet<>(); // never iterated
+        for (SuspicionStart start : recentSuspicions) {
             if (start.atNanos() < from || !start.reliable()) continue;
             suspects.add(start.suspect());
             if (start.suspect() == state
@@ -158,7 +161,7 @@ final class SuspicionTracker {
         return isOutlier && reporters.size() >= FLAKY_REPORTERS - 1 ? reporters : List.of();
     }
 
-    private Suspicion begin(
+    private Suspicion startSuspicion(
             MemberState state,
             long incarnation,
             String reporter,
@@ -182,9 +185,9 @@ final class SuspicionTracker {
     }
 
     private String cause(MemberState state, String reporter) {
-        PhiAccrual silence = reporter.equals(context.selfName()) ? state.phiAccrual : null;
-        return silence != null && silence.phi(context.nowNanos) >= context.settings.phiThreshold()
-                ? silence.describe(context.nowNanos)
+        PhiAccrual detector = reporter.equals(context.selfName()) ? state.phiAccrual : null;
+        return detector != null && detector.phi(context.nowNanos) >= context.settings.phiThreshold()
+                ? detector.describe(context.nowNanos)
                 : reporter + " could not reach it";
     }
 
@@ -278,33 +281,39 @@ final class SuspicionTracker {
         context.disseminate(new Update.Failed(before.name(), before.generation(), before.incarnation(), report, 0));
     }
 
-    void onFailed(Update.Failed claim, Route from) {
-        MemberState state = context.table.state(claim.name());
+    void onFailed(Update.Failed update, Route from) {
+        MemberState state = context.table.state(update.name());
         if (state == context.self) {
-            memberList.self.onClaim(claim.generation(), claim.incarnation(), Status.FAILED, null, from);
+            memberList.self.onClaim(update.generation(), update.incarnation(), Status.FAILED, null, from);
             return;
         }
-        if (state == null || state.member.generation() != claim.generation()) return;
-        if (!state.member.isOlderThan(claim.generation(), claim.incarnation(), Status.FAILED)) return;
+        if (state == null || state.member.generation() != update.generation()) return;
+        if (!state.member.isOlderThan(update.generation(), update.incarnation(), Status.FAILED)) return;
         if (!state.member.isLive()) {
             if (state.member.status() == Status.FAILED) {
-                memberList.replace(state, state.member.withStatus(Status.FAILED, claim.incarnation()));
-                context.disseminate(claim.forwarded());
+                memberList.replace(state, state.member.withStatus(Status.FAILED, update.incarnation()));
+                context.disseminate(update.forwarded());
                 memberList.scheduleReconnect(state);
             }
             return;
         }
         if (context.health.isSelfPreserving()) {
             if (state.suspicion == null)
-                begin(state, claim.incarnation(), claim.report().reporter(), List.of(), from.address(), claim.hops());
+                startSuspicion(
+                        state,
+                        update.incarnation(),
+                        update.report().reporter(),
+                        List.of(),
+                        from.address(),
+                        update.hops());
             return;
         }
-        if (!isCredible(state, claim.report())) {
-            suspect(state, claim.incarnation(), claim.report().reporter(), claim.hops(), from);
+        if (!isCredible(state, update.report())) {
+            suspect(state, update.incarnation(), update.report().reporter(), update.hops(), from);
             return;
         }
-        fail(state, claim.incarnation(), reportedEvidence(state.member, claim, from));
-        context.disseminate(claim.forwarded());
+        fail(state, update.incarnation(), reportedEvidence(state.member, update, from));
+        context.disseminate(update.forwarded());
     }
 
     /**
@@ -330,8 +339,8 @@ final class SuspicionTracker {
         memberList.onFailed(state);
     }
 
-    private Evidence reportedEvidence(Member member, Update.Failed claim, Route from) {
-        FailureReport report = claim.report();
+    private Evidence reportedEvidence(Member member, Update.Failed update, Route from) {
+        FailureReport report = update.report();
         List<Observation> observations = new ArrayList<>();
         for (FailureReport.Probe probe : report.probes())
             observations.add(new Observation(
@@ -341,7 +350,7 @@ final class SuspicionTracker {
                 : " after " + report.silentMillis() + " ms of silence";
         String reason = report.reporter() + " declared it failed" + silence;
         return memberList
-                .evidence(member, report.reporter(), from.address(), claim.hops(), reason)
+                .evidence(member, report.reporter(), from.address(), update.hops(), reason)
                 .withProbes(report.confirmers(), observations, report.localHealth());
     }
 
@@ -366,14 +375,14 @@ final class SuspicionTracker {
         MemberState state = context.table.state(name);
         if (state == null || state.member.status() != Status.FAILED) return;
         // At most one such probe per half interval, however many members have failed.
-        long earliestNanos = reconnectedNanos + context.settings.probeIntervalNanos() / 2;
+        long earliestNanos = lastReconnectNanos + context.settings.probeIntervalNanos() / 2;
         if (context.nowNanos < earliestNanos) {
             context.timers.set(
                     new Timer.ReconnectDue(name),
                     earliestNanos + context.random.nextLong(context.settings.probeIntervalNanos()));
             return;
         }
-        reconnectedNanos = context.nowNanos;
+        lastReconnectNanos = context.nowNanos;
         prober.probe(state, Prober.Purpose.RECONNECT);
         memberList.scheduleReconnect(state);
     }
@@ -383,7 +392,7 @@ final class SuspicionTracker {
     /** Returns the number of suspicions that began within the self-preservation window. */
     private int countRecent() {
         int startedCount = 0;
-        for (Iterator<SuspicionStart> latest = recent.descendingIterator(); latest.hasNext(); startedCount++)
+        for (Iterator<SuspicionStart> latest = recentSuspicions.descendingIterator(); latest.hasNext(); startedCount++)
             if (latest.next().atNanos() <= context.nowNanos - context.settings.selfPreservationWindowNanos()) break;
         return startedCount;
     }

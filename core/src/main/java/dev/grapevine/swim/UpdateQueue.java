@@ -20,8 +20,9 @@ import java.util.function.Predicate;
 public final class UpdateQueue {
     private static final int MAX_MISSES = 8; // smaller updates behind a large one get this many tries to fit
 
-    private final Map<String, Integer> sends = new HashMap<>(); // by member; only looked up, never iterated
-    private final List<LinkedHashMap<String, Update>> levels = new ArrayList<>(); // by number of sends, oldest first
+    private final Map<String, Integer> sendCounts = new HashMap<>(); // by member name; never iterated
+    private final List<LinkedHashMap<String, Update>> levels =
+            new ArrayList<>(); // indexed by send count; oldest first within a level
 
     /** Queues an update and drops any older one about the same member. */
     void add(Update update) {
@@ -32,17 +33,17 @@ public final class UpdateQueue {
     private void put(Update update, int sent) {
         if (levels.size() <= sent) levels.add(new LinkedHashMap<>());
         levels.get(sent).put(update.name(), update);
-        sends.put(update.name(), sent);
+        sendCounts.put(update.name(), sent);
     }
 
     void remove(String name) {
-        Integer sent = sends.remove(name);
+        Integer sent = sendCounts.remove(name);
         if (sent != null) levels.get(sent).remove(name);
     }
 
     /** Drops the queued update for exactly this member record, because it is being disseminated another way. */
     void discard(Member member) {
-        Integer sent = sends.get(member.name());
+        Integer sent = sendCounts.get(member.name());
         if (sent != null
                 && levels.get(sent).get(member.name()) instanceof Update.Alive alive
                 && alive.member().equals(member)) remove(member.name());
@@ -50,11 +51,11 @@ public final class UpdateQueue {
 
     /** Returns the number of queued updates. */
     public int size() {
-        return sends.size();
+        return sendCounts.size();
     }
 
     boolean isEmpty() {
-        return sends.isEmpty();
+        return sendCounts.isEmpty();
     }
 
     /**
@@ -63,8 +64,8 @@ public final class UpdateQueue {
      *
      * @param packer writes an update and returns true, or returns false and writes nothing if there is no room
      */
-    public int drain(Predicate<Update> packer, int transmissions) {
-        if (sends.isEmpty()) return 0;
+    public int drain(Predicate<Update> packer, int retransmitLimit) {
+        if (sendCounts.isEmpty()) return 0;
         List<Update> packed = new ArrayList<>();
         int misses = 0;
         for (int i = 0; i < levels.size() && misses < MAX_MISSES; i++) {
@@ -79,9 +80,9 @@ public final class UpdateQueue {
         }
         // Counted after the packet is done, so that no update is packed twice.
         for (Update update : packed) {
-            int sent = sends.getOrDefault(update.name(), 0) + 1;
-            if (sent < transmissions) put(update, sent);
-            else sends.remove(update.name());
+            int sent = sendCounts.getOrDefault(update.name(), 0) + 1;
+            if (sent < retransmitLimit) put(update, sent);
+            else sendCounts.remove(update.name());
         }
         return packed.size();
     }

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /** Maintains one broadcast tree per publisher: forwards messages along it, and grafts and prunes links. */
 final class BroadcastTree {
     private static final long MAX_LAG_NANOS = 3_000_000_000L;
-    private static final int MAX_PLANNED = 1_000; // members; precomputing a larger tree takes too long
-    private static final int BACKFILL = 16; // best-effort messages to request before one that was missing
+    private static final int MAX_PRECOMPUTED_MEMBERS = 1_000; // a larger tree takes too long to precompute
+    private static final int BACKFILL_MESSAGES = 16; // best-effort messages to request before one that was missing
     private static final int STALL_THRESHOLD =
-            16; // missing messages at the end of a burst: more than one lost packet holds
+            16; // missing messages at the end of a burst; more than fit in one lost packet
     private static final int OPTIMIZE_HOPS = 2; // a link that saves this many hops is grafted
 
     private final TopicContext context;
@@ -26,9 +26,9 @@ final class BroadcastTree {
     private final GapRepair gapRepair;
     private final Sender sender;
     private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
-    private List<Member> live = List.of(); // in that snapshot
-    private List<String> names = List.of(); // of these
-    private int[][] links = {}; // between these
+    private List<Member> live = List.of(); // live members of the snapshot
+    private List<String> names = List.of(); // their names
+    private int[][] links = {}; // their ring links, by index
 
     BroadcastTree(
             TopicContext context, LargeMessages largeMessages, MessageStore store, GapRepair gapRepair, Sender sender) {
@@ -56,21 +56,23 @@ final class BroadcastTree {
         }
         // All copies expire together, or old messages would circulate indefinitely.
         boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos();
-        // Only the sender's own age proves a loss. A response that may have been queued locally is requested again.
+        // Only the age that the sender reports proves a loss. A response that aged in a local queue is requested again.
         boolean isGone = payload.ageMillis() * 1_000_000L >= publisher.windowNanos();
-        if (isGone && payload.requested() && publisher.guarantee().isReliable()) { // like all before it
+        if (isGone
+                && payload.requested()
+                && publisher.guarantee().isReliable()) { // all earlier messages have expired too
             gapRepair.onGone(from, new TopicMessage.Gone(publisher, sequence, payload.ageMillis(), 0));
             return null;
         }
         if (log == null) {
-            if (expired || context.isLocal(publisher)) return null; // forged
+            if (expired || context.isLocal(publisher)) return null; // expired, or forged in this node's name
             if (payload.requested() && publishedNanos <= context.evictedBeforeNanos)
-                return null; // perhaps delivered before
+                return null; // may have been delivered before its log was evicted
             log = open(publisher, sequence, publishedNanos, from);
         }
         boolean requested = payload.requested();
         if (!requested) {
-            plan(log);
+            precomputeTree(log);
             log.onPublished(sequence, publishedNanos);
         }
         if (log.hasSeen(sequence) || log.local) {
@@ -78,7 +80,9 @@ final class BroadcastTree {
             sender.scheduleAck(log, from);
             return null;
         }
-        if (expired || log.isReliable() && log.low > 0 && sequence > log.low + PublisherLog.MAX_AHEAD) return null;
+        if (expired
+                || log.isReliable() && log.contiguousUpTo > 0 && sequence > log.contiguousUpTo + PublisherLog.MAX_AHEAD)
+            return null;
         if (requested) gapRepair.onResponse(log, sequence, from);
         if (requested
                 && (publishedNanos <= log.sinceNanos || !log.isReliable() && publishedNanos < context.joinedNanos)) {
@@ -95,12 +99,12 @@ final class BroadcastTree {
                     byStream && missing != null ? Math.min(MAX_LAG_NANOS, context.nowNanos - missing.sinceNanos) : 0;
             log.lagNanos = Math.max(waited, log.lagNanos * 7 / 8);
         }
-        if (!requested && !isStraggler(log, from) || missing != null && missing.graft) {
+        if (!requested && !crossedPrune(log, from) || missing != null && missing.graft) {
             setParent(log, from);
             log.hops = hops;
             log.misses = 0;
         }
-        long before = log.highest;
+        long previousHighest = log.highestSequence;
         log.markSeen(sequence);
         PublisherLog.Retained message = new PublisherLog.Retained(
                 payload.bytes(), payload.content(), hops, from, !requested, publishedNanos, context.nowNanos);
@@ -110,13 +114,14 @@ final class BroadcastTree {
         forward(log, sequence, from);
         sender.scheduleAck(log, from);
         if (!requested) {
-            // Requested messages may lie between. For best effort, nothing else finds the missing ones.
-            long known = log.isReliable() ? before : log.pushedTo;
-            if (sequence > known + 1 && (before > 0 || !log.isReliable()))
-                gapRepair.onGap(log, known + 1, sequence - 1, from);
-            log.pushedTo = Math.max(log.pushedTo, sequence);
+            // Look for a gap before this message. Best-effort topics have no anti-entropy, so they compare with the
+            // last push and ignore requested messages.
+            long previous = log.isReliable() ? previousHighest : log.highestPushed;
+            if (sequence > previous + 1 && (previousHighest > 0 || !log.isReliable()))
+                gapRepair.onGap(log, previous + 1, sequence - 1, from);
+            log.highestPushed = Math.max(log.highestPushed, sequence);
         } else if (!log.isReliable() && log.retained.firstKey() == sequence) {
-            gapRepair.onGap(log, sequence - BACKFILL, sequence - 1, from);
+            gapRepair.onGap(log, sequence - BACKFILL_MESSAGES, sequence - 1, from);
         }
         Address parent = log.parent;
         if (log.isReliable() && parent != null && !parent.equals(from)) sender.ackNow(log, parent, sequence);
@@ -132,7 +137,7 @@ final class BroadcastTree {
             // Unless this node has just joined, it may have missed earlier messages. Requesting the previous one shows
             // whether it has.
             boolean isNew = context.nowNanos < context.joinedNanos + context.settings.settleNanos();
-            log.pushedTo = isNew ? sequence : sequence - 2;
+            log.highestPushed = isNew ? sequence : sequence - 2;
         } else if (sequence > 1) gapRepair.requestBefore(log, sequence, from);
         return log;
     }
@@ -141,33 +146,33 @@ final class BroadcastTree {
      * Precomputes the tree before a publisher's first message. All members with the same view compute the same tree;
      * where views differ, announcements and grafts correct it.
      */
-    void plan(PublisherLog log) {
-        if (log.hasLinks() || !isPlanned()) return;
+    void precomputeTree(PublisherLog log) {
+        if (log.hasLinks() || !canPrecomputeTree()) return;
         MemberSnapshot current = context.node().freshSnapshot();
         if (current != snapshot) {
             snapshot = current;
             live = current.members().stream().filter(Member::isLive).toList();
             names = live.stream().map(Member::name).toList();
-            links = RingNeighbors.all(names);
+            links = RingNeighbors.allLinks(names);
         }
         int origin = names.indexOf(log.publisher.origin());
         int self = names.indexOf(context.self);
         if (origin < 0 || self < 0) return;
-        for (Address peer : context.neighbors) log.link(peer).fresh = false;
+        for (Address peer : context.neighbors) log.link(peer).unannounced = false;
         for (int child : RingNeighbors.children(links, origin, self)) {
             Address peer = live.get(child).address();
             if (context.neighbors.contains(peer)) log.link(peer).child = true;
         }
     }
 
-    private boolean isPlanned() {
-        return context.topology.isStable() && context.liveMembers <= MAX_PLANNED;
+    private boolean canPrecomputeTree() {
+        return context.topology.isStable() && context.liveMembers <= MAX_PRECOMPUTED_MEMBERS;
     }
 
     void forward(PublisherLog log, long sequence, @Nullable Address except) {
         PublisherLog.Retained message = log.retained.get(sequence);
         if (message == null) return;
-        List<Address> others = new ArrayList<>();
+        List<Address> lazyPeers = new ArrayList<>();
         for (PublisherLog.Link link : log.links(context.neighbors)) {
             Address peer = link.peer;
             if (peer.equals(except) || link.firstUnknown(sequence) > sequence || message.isHeldBy(peer)) continue;
@@ -180,14 +185,14 @@ final class BroadcastTree {
             if (link.child) {
                 if (sender.mayPush(peer, message.bytes.length)) sender.push(log, sequence, message, peer, false);
                 else sender.announce(peer, log, sequence, message.hops);
-            } else if (link.fresh) { // immediately, because that neighbor may have no parent yet
-                link.fresh = false;
+            } else if (link.unannounced) { // immediately, because that neighbor may have no parent yet
+                link.unannounced = false;
                 announceNow(peer, log, sequence, message);
             } else {
-                others.add(peer);
+                lazyPeers.add(peer);
             }
         }
-        for (Address peer : others) sender.announce(peer, log, sequence, message.hops);
+        for (Address peer : lazyPeers) sender.announce(peer, log, sequence, message.hops);
     }
 
     private void announceNow(Address peer, PublisherLog log, long sequence, PublisherLog.Retained message) {
@@ -199,21 +204,21 @@ final class BroadcastTree {
 
     /** Makes {@code from}, which pushed a new message, the parent. */
     private void setParent(PublisherLog log, Address from) {
-        Address before = log.parent;
-        if (from.equals(before)) return;
+        Address previousParent = log.parent;
+        if (from.equals(previousParent)) return;
         log.parent = from;
         makeLazy(log, from);
         if (context.neighbors.contains(from)) log.link(from).prunedNanos = Long.MIN_VALUE;
         // Prune immediately, so that the former parent does not push the next message too.
-        if (before != null && context.neighbors.contains(before)) prune(log, before);
+        if (previousParent != null && context.neighbors.contains(previousParent)) prune(log, previousParent);
     }
 
     // Returns whether this push crossed a prune that was just sent to the peer.
-    private boolean isStraggler(PublisherLog log, Address from) {
+    private boolean crossedPrune(PublisherLog log, Address from) {
         PublisherLog.Link link = log.linkOrNull(from);
         return link != null
                 && link.prunedNanos != Long.MIN_VALUE
-                && context.nowNanos - link.prunedNanos < context.withDelay(2 * context.settings.ackNanos());
+                && context.nowNanos - link.prunedNanos < context.withDelay(2 * context.settings.ackDelayNanos());
     }
 
     private void prune(PublisherLog log, Address peer) {
@@ -263,7 +268,7 @@ final class BroadcastTree {
         }
         if (best == null) return; // the next announcement will rebuild the link
         setParent(log, best);
-        context.send(best, new TopicMessage.Want(log.key, log.low + 1, log.highest + 64, true));
+        context.send(best, new TopicMessage.Want(log.key, log.contiguousUpTo + 1, log.highestSequence + 64, true));
     }
 
     // ---- announcements
@@ -275,18 +280,19 @@ final class BroadcastTree {
             log.onAnnounced(from, available);
             PeerLink link = context.peers.get(from);
             if (link != null) link.release(log.key, first, available.sequence());
-            if (log.local || log.hasSeen(available.sequence())) onKnown(log, from, urgency, available);
+            if (log.local || log.hasSeen(available.sequence())) onAnnouncedSeen(log, from, urgency, available);
             if (log.local) return;
-            first = Math.max(first, log.low + 1);
+            first = Math.max(first, log.contiguousUpTo + 1);
         }
         for (long sequence = first; sequence <= available.sequence(); sequence++)
             if (log == null || !log.hasSeen(sequence))
-                onMissing(log, from, urgency, new MessageId(available.publisher(), sequence), available.hops());
-        if (log != null && log.isReliable() && available.sequence() - log.highest >= STALL_THRESHOLD)
+                onAnnouncedMissing(
+                        log, from, urgency, new MessageId(available.publisher(), sequence), available.hops());
+        if (log != null && log.isReliable() && available.sequence() - log.highestSequence >= STALL_THRESHOLD)
             gapRepair.onBurstStalled(log, first, available.sequence());
     }
 
-    private void onKnown(PublisherLog log, Address from, Urgency urgency, Available available) {
+    private void onAnnouncedSeen(PublisherLog log, Address from, Urgency urgency, Available available) {
         PublisherLog.Retained message = log.retained.get(available.sequence());
         if (message != null) {
             if (available.before() == 0) message.addHolder(from);
@@ -297,21 +303,21 @@ final class BroadcastTree {
             optimize(log, from, available, message);
     }
 
-    private void onMissing(@Nullable PublisherLog log, Address from, Urgency urgency, MessageId id, int hops) {
+    private void onAnnouncedMissing(@Nullable PublisherLog log, Address from, Urgency urgency, MessageId id, int hops) {
         // The parent announces instead of pushing when its window is full or it does not know this child.
         if (urgency == Urgency.ACK_NEEDED || log != null && from.equals(log.parent)) {
             gapRepair.requestAgain(id, from, urgency == Urgency.LAZY);
             return;
         }
         boolean hasParent = log != null && log.parent != null && context.neighbors.contains(log.parent);
-        if (!hasParent && isPlanned()) { // the precomputed parent will probably push it
-            gapRepair.addMissing(id, from, context.settings.retryNanos());
+        if (!hasParent && canPrecomputeTree()) { // the precomputed parent will probably push it
+            gapRepair.addMissing(id, from, context.settings.ackTimeoutNanos());
             return;
         }
         if (!hasParent && context.neighbors.contains(from) && gapRepair.requestWithGraft(id, from)) return;
         // A whole subtree misses a message that was lost above it. The node closest to the publisher should request it
         // first.
-        long delay = context.settings.graftNanos() + Math.min(hops, 32) * context.settings.ackNanos();
+        long delay = context.settings.graftTimeoutNanos() + Math.min(hops, 32) * context.settings.ackDelayNanos();
         if (log != null) delay += 2 * log.lagNanos; // large messages arrive long after their announcements
         gapRepair.addMissing(id, from, delay);
     }
@@ -323,8 +329,9 @@ final class BroadcastTree {
         Address parent = log.parent;
         if (parent == null || from.equals(parent) || !message.pushed || !message.from.equals(parent)) return;
         if (link.child || !context.neighbors.contains(parent)) return;
-        if (available.sequence() != log.highest || message.hops - (available.hops() + 1) < OPTIMIZE_HOPS) return;
+        if (available.sequence() != log.highestSequence || message.hops - (available.hops() + 1) < OPTIMIZE_HOPS)
+            return;
         setParent(log, from);
-        context.send(from, new TopicMessage.Want(log.key, log.highest + 1, log.highest + 1, true));
+        context.send(from, new TopicMessage.Want(log.key, log.highestSequence + 1, log.highestSequence + 1, true));
     }
 }

@@ -44,25 +44,26 @@ final class GapRepair {
         }
     }
 
-    /** A catch-up request for messages up to {@code last}, to a peer that has them up to {@code top}. */
-    private record CatchUpRequest(Address peer, long atNanos, long last, long top) {}
+    /** A catch-up request for messages up to {@code last}, to a peer that has them up to {@code watermark}. */
+    private record CatchUpRequest(Address peer, long atNanos, long last, long watermark) {}
 
     /** The members that report a gap as evicted, and the range that they all agree on. */
-    private record LossReport(long low, long last, List<Address> witnesses) {}
+    private record LossReport(long low, long last, List<Address> reporters) {}
 
     private final TopicContext context;
     private final MessageStore store;
     private final OutageTracker outages;
     private final LinkedHashMap<MessageId, Missing> missing = new LinkedHashMap<>();
-    private final LinkedHashMap<Long, Long> grafting = new LinkedHashMap<>(); // when a graft was sent, by publisher
+    private final LinkedHashMap<Long, Long> pendingGrafts =
+            new LinkedHashMap<>(); // when a graft was sent, by publisher
     private final LinkedHashMap<Long, LossReport> lossReports = new LinkedHashMap<>();
     private final LinkedHashMap<Long, CatchUpRequest> catchUps =
             new LinkedHashMap<>(); // the last catch-up request per publisher
-    private long comparedNanos = Long.MIN_VALUE / 2;
+    private long lastCompareNanos = Long.MIN_VALUE / 2;
     private int backoffShift; // consecutive comparisons that found nothing
     private long progressWhenCompared = -1;
-    private long digestNanos = Long.MIN_VALUE / 2; // when the digest was computed
-    long digestUntilNanos = Long.MAX_VALUE; // when it may change without any input
+    private long digestNanos = Long.MIN_VALUE / 2; // when the digest was last computed
+    long digestUntilNanos = Long.MAX_VALUE; // when the digest may change without any input
     int digest;
 
     GapRepair(TopicContext context, MessageStore store, OutageTracker outages) {
@@ -89,19 +90,20 @@ final class GapRepair {
 
     /** Requests a message from {@code from} with a graft, unless another request is pending. */
     boolean requestWithGraft(MessageId id, Address from) {
-        Missing known = missing.get(id);
-        if (known != null && known.requestedFrom != null) return false;
-        Long first = grafting.get(id.publisher());
+        Missing existing = missing.get(id);
+        if (existing != null && existing.requestedFrom != null) return false;
+        Long graftSentNanos = pendingGrafts.get(id.publisher());
         // The pending graft will bring this message too.
-        if (first != null && context.nowNanos - first < context.adaptiveTimeout(context.settings.retryNanos()))
+        if (graftSentNanos != null
+                && context.nowNanos - graftSentNanos < context.adaptiveTimeout(context.settings.ackTimeoutNanos()))
             return false;
-        Missing entry = addMissing(id, from, context.settings.retryNanos());
+        Missing entry = addMissing(id, from, context.settings.ackTimeoutNanos());
         if (entry == null) return false;
-        if (grafting.size() > MAX_GRAFTS) grafting.pollFirstEntry();
-        grafting.put(id.publisher(), context.nowNanos);
+        if (pendingGrafts.size() > MAX_GRAFTS) pendingGrafts.pollFirstEntry();
+        pendingGrafts.put(id.publisher(), context.nowNanos);
         PublisherLog log = context.logs.get(id.publisher());
         // Later messages may be in flight to others before the new parent receives the graft.
-        boolean newest = log == null || id.sequence() >= log.highest;
+        boolean newest = log == null || id.sequence() >= log.highestSequence;
         request(id, newest ? id.sequence() + CATCH_UP_BATCH - 1 : id.sequence(), entry, from, true);
         return true;
     }
@@ -112,12 +114,12 @@ final class GapRepair {
      * @param graft whether to ask for eager push of the following messages
      */
     void requestAgain(MessageId id, Address from, boolean graft) {
-        Missing entry = addMissing(id, from, context.settings.retryNanos());
+        Missing entry = addMissing(id, from, context.settings.ackTimeoutNanos());
         if (entry == null) return;
         // The response may be in flight. If not, the timer retries.
         boolean justRequested = entry.requestedFrom != null
                 && context.nowNanos - entry.requestedNanos
-                        < context.adaptiveTimeout(context.settings.requestNanos() / 2);
+                        < context.adaptiveTimeout(context.settings.requestTimeoutNanos() / 2);
         if (!justRequested) request(id, id.sequence(), entry, from, graft && context.neighbors.contains(from));
     }
 
@@ -128,9 +130,10 @@ final class GapRepair {
         entry.attempts++;
         PublisherLog log = context.logs.get(id.publisher());
         PublisherLog.Link link = log == null ? null : log.linkOrNull(peer);
-        if (graft && link != null) link.prunedNanos = Long.MIN_VALUE; // it may push again
+        if (graft && link != null) link.prunedNanos = Long.MIN_VALUE; // accept pushes from this peer again
         context.send(peer, new TopicMessage.Want(id.publisher(), id.sequence(), last, graft));
-        long timeout = context.adaptiveTimeout(context.settings.requestNanos()) << Math.clamp(entry.attempts - 5, 0, 4);
+        long timeout =
+                context.adaptiveTimeout(context.settings.requestTimeoutNanos()) << Math.clamp(entry.attempts - 5, 0, 4);
         context.timers.set(id, context.nowNanos + timeout);
     }
 
@@ -151,21 +154,21 @@ final class GapRepair {
             context.timers.set(id, entry.graceUntilNanos);
             return;
         }
-        Address next = nearest(entry, log == null ? null : log.parent);
+        Address next = choosePeer(entry, log == null ? null : log.parent);
         entry.announcers.remove(next);
         entry.announcers.add(next); // to the end of the queue
         // A few losses probably happened further up the tree. Grafting elsewhere would leave two eager links.
         boolean graft = true;
         if (log != null && log.parent != null && context.neighbors.contains(log.parent)) {
-            boolean other = !next.equals(log.parent);
-            graft = other && log.misses >= MISSES_TO_GRAFT;
-            if (other) log.misses++;
+            boolean isNotParent = !next.equals(log.parent);
+            graft = isNotParent && log.misses >= MISSES_TO_GRAFT;
+            if (isNotParent) log.misses++;
         }
         request(id, id.sequence(), entry, next, graft && context.neighbors.contains(next));
     }
 
     // Chooses the peer to ask: the parent, otherwise the nearest announcer. Retries go round robin.
-    private Address nearest(Missing entry, @Nullable Address parent) {
+    private Address choosePeer(Missing entry, @Nullable Address parent) {
         Address nearest = entry.announcers.getFirst();
         if (entry.attempts > 0) return nearest;
         if (parent != null && entry.announcers.contains(parent)) return parent;
@@ -179,8 +182,9 @@ final class GapRepair {
      * the parent resumes, they are requested early; nodes closer to the root go first.
      */
     void onBurstStalled(PublisherLog log, long first, long last) {
-        long waitNanos =
-                context.settings.retryNanos() + Math.min(log.hops, 32) * context.settings.ackNanos() + 2 * log.lagNanos;
+        long waitNanos = context.settings.ackTimeoutNanos()
+                + Math.min(log.hops, 32) * context.settings.ackDelayNanos()
+                + 2 * log.lagNanos;
         long due = context.nowNanos + context.adaptiveTimeout(waitNanos);
         for (long sequence = first; sequence <= last; sequence++) {
             MessageId id = new MessageId(log.key, sequence);
@@ -193,12 +197,12 @@ final class GapRepair {
 
     /** Handles a pushed message that arrived before its predecessors, which are lost or reordered. */
     void onGap(PublisherLog log, long first, long last, Address from) {
-        long start = Math.max(Math.max(first, log.low + 1), last - MAX_GAP);
-        long due = context.nowNanos + context.adaptiveTimeout(context.settings.ackNanos() / 2);
+        long start = Math.max(Math.max(first, log.contiguousUpTo + 1), last - MAX_GAP);
+        long due = context.nowNanos + context.adaptiveTimeout(context.settings.ackDelayNanos() / 2);
         for (long sequence = start; sequence <= last; sequence++) {
-            if (log.above.contains(sequence)) continue;
+            if (log.outOfOrder.contains(sequence)) continue;
             MessageId id = new MessageId(log.key, sequence);
-            Missing entry = addMissing(id, from, context.settings.ackNanos() / 2);
+            Missing entry = addMissing(id, from, context.settings.ackDelayNanos() / 2);
             // The message was announced, and the tree has evidently lost it. For reliable messages the parent notices
             // too and retries.
             if (entry != null && entry.attempts == 0 && !log.isReliable() && context.timers.deadlineNanos(id) > due) {
@@ -217,13 +221,13 @@ final class GapRepair {
         long publisher = log.key;
         CatchUpRequest catchUp = catchUps.get(publisher);
         if (catchUp != null
-                && catchUp.top() > catchUp.last()
+                && catchUp.watermark() > catchUp.last()
                 && sequence > catchUp.last() - CATCH_UP_BATCH / 4
                 && from.equals(catchUp.peer()))
-            catchUp(from, new Watermark(publisher, catchUp.top()), log, catchUp.last());
+            catchUp(from, new Watermark(publisher, catchUp.watermark()), log, catchUp.last());
         Missing entry = missing.get(new MessageId(publisher, sequence));
         if (entry != null && entry.attempts == 1 && from.equals(entry.requestedFrom))
-            context.addDelaySample(context.nowNanos - entry.requestedNanos + context.settings.ackNanos());
+            context.addDelaySample(context.nowNanos - entry.requestedNanos + context.settings.ackDelayNanos());
     }
 
     /** Stops repairing a message that has arrived. Returns null if it was not missing. */
@@ -232,7 +236,7 @@ final class GapRepair {
         Missing entry = missing.isEmpty() ? null : missing.remove(new MessageId(publisher, sequence));
         if (entry == null) return null;
         context.timers.cancel(new MessageId(publisher, sequence));
-        if (entry.graft) grafting.remove(publisher);
+        if (entry.graft) pendingGrafts.remove(publisher);
         return entry;
     }
 
@@ -247,12 +251,15 @@ final class GapRepair {
 
     // ---- anti-entropy
 
-    private boolean isCompared(PublisherLog log, long sinceNanos) {
-        return log.isReliable() && log.newestNanos > sinceNanos && context.nowNanos < comparedUntilNanos(log);
+    private boolean isInAntiEntropy(PublisherLog log, long sinceNanos) {
+        return log.isReliable() && log.newestNanos > sinceNanos && context.nowNanos < antiEntropyUntilNanos(log);
     }
 
-    private long comparedUntilNanos(PublisherLog log) {
-        return log.newestNanos - log.suspendedNanos + log.publisher.windowNanos() + context.settings.compareNanos();
+    private long antiEntropyUntilNanos(PublisherLog log) {
+        return log.newestNanos
+                - log.suspendedNanos
+                + log.publisher.windowNanos()
+                + context.settings.antiEntropyWindowNanos();
     }
 
     /** Returns whether messages arrived recently enough to run periodic anti-entropy. */
@@ -275,29 +282,29 @@ final class GapRepair {
         digestUntilNanos = Long.MAX_VALUE;
         long hash = 0;
         for (PublisherLog log : context.logs.values()) {
-            if (!isCompared(log, context.evictedBeforeNanos)) continue;
+            if (!isInAntiEntropy(log, context.evictedBeforeNanos)) continue;
             long idleNanos = log.touchedNanos + 4 * context.settings.settleNanos();
             boolean isIdle = context.nowNanos >= idleNanos;
-            if (isIdle) hash ^= Hash.mix(log.key ^ Hash.mix(log.low));
-            digestUntilNanos = Math.min(digestUntilNanos, isIdle ? comparedUntilNanos(log) : idleNanos);
+            if (isIdle) hash ^= Hash.mix(log.key ^ Hash.mix(log.contiguousUpTo));
+            digestUntilNanos = Math.min(digestUntilNanos, isIdle ? antiEntropyUntilNanos(log) : idleNanos);
         }
         digest = Long.hashCode(hash);
     }
 
     private long watermark(PublisherLog log) {
-        return log.topBefore(context.nowNanos - context.settings.settleNanos());
+        return log.watermarkAt(context.nowNanos - context.settings.settleNanos());
     }
 
     /** Starts a comparison with {@code peer}. */
     void compare(Address peer) {
         // Back off while comparisons find nothing: differences caused by eviction cannot be repaired.
         long progress = context.delivered + context.lost;
-        boolean progressed = progress != progressWhenCompared || outages.outageEndNanos >= comparedNanos;
+        boolean progressed = progress != progressWhenCompared || outages.outageEndNanos >= lastCompareNanos;
         if (progressed) backoffShift = 0;
-        if (context.nowNanos - comparedNanos < context.settings.settleNanos() << backoffShift) return;
+        if (context.nowNanos - lastCompareNanos < context.settings.settleNanos() << backoffShift) return;
         if (!progressed) backoffShift = Math.min(backoffShift + 1, 6);
         progressWhenCompared = progress;
-        comparedNanos = context.nowNanos;
+        lastCompareNanos = context.nowNanos;
         int count = 1;
         while (count < TopicMessage.MAX_HASHES && count * LOGS_PER_HASH < context.logs.size()) count *= 2;
         long sinceNanos = context.evictedBeforeNanos;
@@ -307,7 +314,7 @@ final class GapRepair {
     private List<Integer> hashes(int count, long sinceNanos) {
         int[] hashes = new int[count];
         for (PublisherLog log : context.logs.values())
-            if (isCompared(log, sinceNanos))
+            if (isInAntiEntropy(log, sinceNanos))
                 hashes[(int) log.key & count - 1] ^= (int) Hash.mix(log.key ^ Hash.mix(watermark(log)));
         return Arrays.stream(hashes).boxed().toList();
     }
@@ -322,7 +329,7 @@ final class GapRepair {
         List<PublisherLog> differing = new ArrayList<>();
         for (PublisherLog log : context.logs.values()) {
             int hash = (int) log.key & remote.size() - 1;
-            if (isCompared(log, sinceNanos) && !local.get(hash).equals(remote.get(hash))) differing.add(log);
+            if (isInAntiEntropy(log, sinceNanos) && !local.get(hash).equals(remote.get(hash))) differing.add(log);
         }
         sendWatermarks(from, differing);
     }
@@ -334,18 +341,18 @@ final class GapRepair {
      * dropped their logs.
      */
     void remind(Timer.Remind due) {
-        List<PublisherLog> early = new ArrayList<>();
+        List<PublisherLog> droppedEarly = new ArrayList<>();
         for (PublisherLog log : context.logs.values()) {
-            long untilNanos = comparedUntilNanos(log);
+            long untilNanos = antiEntropyUntilNanos(log);
             if (context.nowNanos < untilNanos || context.nowNanos >= untilNanos + log.suspendedNanos) continue;
-            if (log.isReliable() && log.newestNanos >= due.sinceNanos()) early.add(log);
+            if (log.isReliable() && log.newestNanos >= due.sinceNanos()) droppedEarly.add(log);
         }
         Member member = context.node().member(due.member());
         // The clock may also jump before the member has caught up.
         boolean catchingUp = due.waitNanos() <= 8 * context.settings.settleNanos() && !context.logs.isEmpty();
-        if (early.isEmpty() && !catchingUp || member == null) return;
-        if (member.isLive()) sendWatermarks(member.address(), early);
-        long waitNanos = Math.min(2 * due.waitNanos(), context.settings.compareNanos() / 8);
+        if (droppedEarly.isEmpty() && !catchingUp || member == null) return;
+        if (member.isLive()) sendWatermarks(member.address(), droppedEarly);
+        long waitNanos = Math.min(2 * due.waitNanos(), context.settings.antiEntropyWindowNanos() / 8);
         context.timers.set(
                 new Timer.Remind(due.member(), due.sinceNanos(), waitNanos), context.nowNanos + due.waitNanos());
     }
@@ -364,13 +371,13 @@ final class GapRepair {
     void onWatermark(Address from, Watermark remote) {
         PublisherLog log = context.logs.get(remote.publisher());
         if (log != null && (log.local || !log.isReliable()) || remote.top() == 0) return;
-        if (log != null && remote.top() <= log.low) return;
+        if (log != null && remote.top() <= log.contiguousUpTo) return;
         CatchUpRequest before = catchUps.get(remote.publisher());
         if (before != null
                 && !before.peer().equals(from)
-                && context.nowNanos - before.atNanos() < 2 * context.settings.retryNanos()) return;
+                && context.nowNanos - before.atNanos() < 2 * context.settings.ackTimeoutNanos()) return;
         // For an unknown publisher, request only the newest messages first. They show whether there are more.
-        catchUp(from, remote, log, log == null ? Math.max(0, remote.top() - CATCH_UP_BATCH) : log.low);
+        catchUp(from, remote, log, log == null ? Math.max(0, remote.top() - CATCH_UP_BATCH) : log.contiguousUpTo);
     }
 
     /** Requests the first messages that are missing after {@code low}. */
@@ -383,7 +390,7 @@ final class GapRepair {
                 sequence <= last + 1 && (wanted < CATCH_UP_BATCH || rangeStart >= 0);
                 sequence++) {
             boolean isMissing =
-                    sequence <= last && wanted < CATCH_UP_BATCH && (log == null || !log.above.contains(sequence));
+                    sequence <= last && wanted < CATCH_UP_BATCH && (log == null || !log.outOfOrder.contains(sequence));
             if (isMissing) {
                 wanted++;
                 end = sequence;
@@ -396,8 +403,8 @@ final class GapRepair {
         recordCatchUp(remote.publisher(), from, end, remote.top());
     }
 
-    private void recordCatchUp(long publisher, Address peer, long last, long top) {
-        catchUps.putLast(publisher, new CatchUpRequest(peer, context.nowNanos, last, top));
+    private void recordCatchUp(long publisher, Address peer, long last, long watermark) {
+        catchUps.putLast(publisher, new CatchUpRequest(peer, context.nowNanos, last, watermark));
         if (catchUps.size() > MAX_MISSING) catchUps.pollFirstEntry();
     }
 
@@ -422,31 +429,34 @@ final class GapRepair {
             log = store.open(publisher, publishedNanos);
             log.suspendedNanos = suspendedNanos;
         }
-        if (log.local || gone.last() <= log.low) return;
+        if (log.local || gone.last() <= log.contiguousUpTo) return;
         catchUps.remove(key); // another peer may be asked at once
         long last = gone.last();
-        // Expired messages are gone everywhere. If the peer only ran out of memory or has a wrong clock, several
-        // members must agree. If no message proves the sequence number, several responses must, so that one bad packet
-        // does no harm. Those may all come from one member, which may be the only one left from that time.
+        // An expired message is gone on all nodes. If the peer only ran out of memory or has a wrong clock, several
+        // members must confirm the loss. If this node has not seen so high a sequence number, several responses are
+        // required, so that one bad packet does no harm. They may all come from one member, which may be the only one
+        // left from that time.
         boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos();
-        if (last > log.highest || !expired) {
+        if (last > log.highestSequence || !expired) {
             LossReport report = lossReports.remove(key);
-            if (report == null || report.low() != log.low) report = new LossReport(log.low, last, new ArrayList<>());
-            if (expired || !report.witnesses().contains(from))
-                report.witnesses().add(from);
+            if (report == null || report.low() != log.contiguousUpTo)
+                report = new LossReport(log.contiguousUpTo, last, new ArrayList<>());
+            if (expired || !report.reporters().contains(from))
+                report.reporters().add(from);
             last = Math.min(last, report.last());
-            int needed = expired ? TopicContext.WITNESSES : context.witnesses();
-            if (report.witnesses().size() < needed) {
-                lossReports.put(key, new LossReport(log.low, last, report.witnesses()));
-                if (expired) context.send(from, new TopicMessage.Want(key, last, last, false)); // for the next response
-                backoffShift = 0; // the next comparison finds another witness
+            int requiredReports = expired ? TopicContext.LOSS_CONFIRMATIONS : context.requiredLossConfirmations();
+            if (report.reporters().size() < requiredReports) {
+                lossReports.put(key, new LossReport(log.contiguousUpTo, last, report.reporters()));
+                if (expired)
+                    context.send(from, new TopicMessage.Want(key, last, last, false)); // triggers the next response
+                backoffShift = 0; // so that anti-entropy soon finds another reporter
                 if (lossReports.size() > MAX_MISSING) lossReports.pollFirstEntry();
                 return;
             }
         }
         log.newestNanos = Math.max(log.newestNanos, publishedNanos - suspendedNanos);
         log.onEvicted(publishedNanos, suspendedNanos);
-        if (last > log.highest) log.claimedNanos = context.nowNanos;
+        if (last > log.highestSequence) log.lossReportedNanos = context.nowNanos;
         // Messages from before this node joined are not a loss.
         if (publishedNanos < context.joinedNanos || publishedNanos <= log.sinceNanos) store.skip(log, last);
         else store.reportLostUpTo(log, last);

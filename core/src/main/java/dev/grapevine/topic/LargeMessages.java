@@ -30,7 +30,7 @@ final class LargeMessages implements ContentTransfer.Owner {
     private record Stored(Content content, long sinceNanos, long untilNanos) {}
 
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
-    private static final long GRACE_NANOS = 1_000_000_000L; // for members to request newly published content
+    private static final long GRACE_NANOS = 1_000_000_000L; // time for members to request newly published content
     private static final long MAX_SERVED_BYTES = 1 << 20; // per pass, so that other work is not delayed
 
     private final TopicContext context;
@@ -122,7 +122,7 @@ final class LargeMessages implements ContentTransfer.Owner {
 
     /** Returns the highest sequence up to which all messages of the log are present with their content. */
     long completeUpTo(PublisherLog log) {
-        long completeUpTo = log.low;
+        long completeUpTo = log.contiguousUpTo;
         for (List<Waiting> waiters : fetching.values())
             for (Waiting waiter : waiters)
                 if (waiter.log() == log) completeUpTo = Math.min(completeUpTo, waiter.sequence() - 1);
@@ -176,7 +176,7 @@ final class LargeMessages implements ContentTransfer.Owner {
                     context.send(to, new TopicMessage.Transfer(message));
                 case ContentTransfer.Effect.Arrived(Content content, Address from) -> onArrived(content, completed);
                 case ContentTransfer.Effect.Stalled(ContentId id, int absent) -> {
-                    if (absent < context.witnesses()) requestFromOthers(id);
+                    if (absent < context.requiredLossConfirmations()) requestFromOthers(id);
                     else onLost(id, completed);
                 }
             }

@@ -19,7 +19,7 @@ final class MessageStore {
     private final LargeMessages largeMessages;
     private final ArrayDeque<PublisherLog> arrivals =
             new ArrayDeque<>(); // the log of each retained message, oldest first
-    private int evictedEarly; // of these, messages evicted out of arrival order
+    private int evictedEarly; // entries of arrivals whose message was already evicted
     long retainedBytes;
 
     MessageStore(TopicContext context, LargeMessages largeMessages) {
@@ -37,7 +37,7 @@ final class MessageStore {
                 if (oldest.local && !oldest.retained.isEmpty()) continue;
                 while (!oldest.retained.isEmpty()) evictEarly(oldest, false);
                 context.logs.remove(oldest.key);
-                // On other nodes, the same messages seem a little younger.
+                // Add a margin, because other nodes estimate a slightly later publication time.
                 long newestNanos = oldest.newestNanos + context.settings.settleNanos() / 4;
                 context.evictedBeforeNanos = Math.max(context.evictedBeforeNanos, newestNanos);
                 break;
@@ -74,7 +74,7 @@ final class MessageStore {
         // Messages older than an expired one have expired everywhere. When memory runs out, FIFO topics must skip them
         // too.
         boolean skipGap = expired ? log.isReliable() : log.isFifo();
-        if (skipGap && sequence > log.low + 1 && sequence <= log.low + PublisherLog.MAX_AHEAD)
+        if (skipGap && sequence > log.contiguousUpTo + 1 && sequence <= log.contiguousUpTo + PublisherLog.MAX_AHEAD)
             skipBefore(log, sequence);
         PublisherLog.Retained evicted = log.retained.get(sequence);
         if (evicted == null) return;
@@ -119,9 +119,9 @@ final class MessageStore {
             if (message != null) {
                 if (!publish(log, log.deliveredUpTo + 1, message)) return;
                 log.deliveredUpTo++;
-            } else if (log.deliveredUpTo < log.low) { // skipped
+            } else if (log.deliveredUpTo < log.contiguousUpTo) { // continue after messages that were skipped
                 Long next = log.retained.higherKey(log.deliveredUpTo);
-                log.deliveredUpTo = next == null ? log.low : Math.min(log.low, next - 1);
+                log.deliveredUpTo = next == null ? log.contiguousUpTo : Math.min(log.contiguousUpTo, next - 1);
             } else {
                 return;
             }
@@ -141,8 +141,8 @@ final class MessageStore {
 
     /** Reports the missing messages up to {@code last} as lost, and continues after them. */
     void reportLostUpTo(PublisherLog log, long last) {
-        long first = log.low + 1;
-        for (long seen : List.copyOf(log.above.headSet(last, true))) {
+        long first = log.contiguousUpTo + 1;
+        for (long seen : List.copyOf(log.outOfOrder.headSet(last, true))) {
             if (seen > first) publishLost(log, first, seen - 1);
             first = seen + 1;
         }
@@ -222,11 +222,11 @@ final class MessageStore {
                 break;
             }
         }
-        // No member has reported where the window starts.
-        if (log.low == 0 && !log.above.isEmpty() && log.above.first() <= PublisherLog.MAX_AHEAD) {
+        // No member has reported the oldest retained message, so skip the gap after a timeout.
+        if (log.contiguousUpTo == 0 && !log.outOfOrder.isEmpty() && log.outOfOrder.first() <= PublisherLog.MAX_AHEAD) {
             if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
-            else skipBefore(log, log.above.first());
+            else skipBefore(log, log.outOfOrder.first());
         }
         if (!log.retained.isEmpty()) return next;
         long untilNanos = log.newestNanos + windowNanos + context.settings.historyNanos();

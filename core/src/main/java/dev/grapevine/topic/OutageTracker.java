@@ -12,23 +12,24 @@ import java.util.Map;
  * TopicEvent.Missed} if an outage outlasted the history that peers keep.
  */
 final class OutageTracker {
-    private static final long MINUTE_NANOS = 60_000_000_000L; // all signs of one outage appear within this time
-    private static final long LONG_AGO = Long.MIN_VALUE / 2;
+    private static final long SAME_OUTAGE_WINDOW_NANOS =
+            60_000_000_000L; // all indications of one outage appear within this time
+    private static final long NEVER = Long.MIN_VALUE / 2;
     private static final int CATCH_UP_FACTOR = 2; // each second of uptime makes up for this many seconds of outage
 
-    /** A member's process that has been unreachable since then. */
+    /** A member's process that has been unreachable since {@code sinceNanos}. */
     private record Outage(long generation, long sinceNanos) {}
 
     private final TopicContext context;
     private final Map<String, Outage> outages =
             new HashMap<>(); // by name, until it returns or is reaped; never iterated
-    long ackedNanos = LONG_AGO; // when a member last acked a probe
-    private long ackedBeforeSuspendNanos = LONG_AGO;
+    long ackedNanos = NEVER; // when a member last acked a probe
+    private long ackedBeforeSuspendNanos = NEVER;
     private String lastReturned = ""; // the member that last returned after a long outage
-    private long lastReturnedNanos = LONG_AGO; // when it did
+    private long lastReturnedNanos = NEVER; // when it returned
     private long outageStartNanos; // start of this node's last outage
-    long outageEndNanos = LONG_AGO; // and its end
-    private long missedNanos = LONG_AGO; // when Missed was last published
+    long outageEndNanos = NEVER; // end of this node's last outage
+    private long lastMissedEventNanos = NEVER; // when Missed was last published
 
     OutageTracker(TopicContext context) {
         this.context = context;
@@ -37,7 +38,7 @@ final class OutageTracker {
     /** Handles a host suspend. The monotonic clock stopped, so timestamps are shifted back by its length. */
     void onSuspend(long nanos) {
         ackedBeforeSuspendNanos = ackedNanos;
-        missedNanos -= nanos;
+        lastMissedEventNanos -= nanos;
         outageEndNanos -= nanos;
         outageStartNanos -= nanos;
         onPause(nanos);
@@ -56,25 +57,28 @@ final class OutageTracker {
      */
     void onOutage(long nanos) {
         long behindNanos = 0;
-        long gapNanos = context.nowNanos - nanos - outageEndNanos; // negative if two signs belong to the same outage
-        if (gapNanos < MINUTE_NANOS && missedNanos < outageEndNanos)
+        long gapNanos =
+                context.nowNanos - nanos - outageEndNanos; // negative if both indications belong to the same outage
+        if (gapNanos < SAME_OUTAGE_WINDOW_NANOS && lastMissedEventNanos < outageEndNanos)
             behindNanos = outageEndNanos - outageStartNanos + Math.min(gapNanos, -CATCH_UP_FACTOR * gapNanos);
         outageStartNanos = context.nowNanos - nanos - Math.max(0, behindNanos);
         outageEndNanos = context.nowNanos;
-        if (outageEndNanos - outageStartNanos >= context.settings.compareNanos()
+        if (outageEndNanos - outageStartNanos >= context.settings.antiEntropyWindowNanos()
                 && context.joinedNanos != Long.MAX_VALUE) reportMissed();
     }
 
     /** Handles a peer that has evicted the publishers whose newest message is older than {@code nanos}. */
     void onPeerEvicted(long nanos) {
-        if (context.nowNanos - outageEndNanos < MINUTE_NANOS && outageStartNanos < nanos && context.joinedNanos < nanos)
-            reportMissed();
+        if (context.nowNanos - outageEndNanos < SAME_OUTAGE_WINDOW_NANOS
+                && outageStartNanos < nanos
+                && context.joinedNanos < nanos) reportMissed();
     }
 
-    /** Reports an outage once, although several signs of it may follow. */
+    /** Reports an outage once, even if it is detected several times. */
     private void reportMissed() {
-        if (outageStartNanos < missedNanos && context.nowNanos - missedNanos < MINUTE_NANOS) return;
-        missedNanos = context.nowNanos;
+        if (outageStartNanos < lastMissedEventNanos
+                && context.nowNanos - lastMissedEventNanos < SAME_OUTAGE_WINDOW_NANOS) return;
+        lastMissedEventNanos = context.nowNanos;
         context.publish(new TopicEvent.Missed(context.nowNanos - outageStartNanos));
     }
 
@@ -83,7 +87,7 @@ final class OutageTracker {
      * member that failed long ago was reaped and joins again, but its generation shows that it ran all along.
      */
     void onMemberChanged(MemberChanged change) {
-        if (!context.topology.isStable()) return; // neighbors come and go all the time
+        if (!context.topology.isStable()) return; // with a partial view, neighbor changes are routine
         Member member = change.member();
         Kind kind = change.kind();
         if (kind == Kind.SUSPECTED || kind == Kind.FAILED) {
@@ -100,20 +104,20 @@ final class OutageTracker {
             outageNanos = Math.min(
                     context.nowNanos - context.joinedNanos,
                     (context.node().epochMillis() - member.generation()) * 1_000_000);
-        if (outageNanos < context.settings.compareNanos()) return;
-        if (!member.name().equals(lastReturned) && context.nowNanos - lastReturnedNanos < MINUTE_NANOS)
+        if (outageNanos < context.settings.antiEntropyWindowNanos()) return;
+        if (!member.name().equals(lastReturned) && context.nowNanos - lastReturnedNanos < SAME_OUTAGE_WINDOW_NANOS)
             onOutage(outageNanos);
         lastReturned = member.name();
         lastReturnedNanos = context.nowNanos;
     }
 
     /**
-     * Schedules {@link GapRepair#remind}. The member was unreachable for some time before it was suspected. But if no
-     * probe was acked after that, this node was the isolated one, and the member lacks nothing that it has from that
-     * time.
+     * Schedules {@link GapRepair#remind}. A member is unreachable for some time before it is suspected, so the reminder
+     * starts a minute earlier. That is skipped if no probe was acked after the suspicion: this node was then the
+     * isolated one, and has nothing from that time that the member lacks.
      */
     private void scheduleReminder(Member member, long sinceNanos) {
-        if (sinceNanos < ackedBeforeSuspendNanos) sinceNanos -= MINUTE_NANOS;
+        if (sinceNanos < ackedBeforeSuspendNanos) sinceNanos -= SAME_OUTAGE_WINDOW_NANOS;
         context.timers.set(
                 new Timer.Remind(member.name(), sinceNanos, context.settings.settleNanos()), context.nowNanos);
     }

@@ -22,7 +22,7 @@ final class PeerLink {
         final long sentNanos;
         long dueNanos;
         int attempts;
-        boolean retransmitted; // its ack is no RTT sample (Karn's algorithm)
+        boolean retransmitted; // if set, its ack is not used as an RTT sample (Karn's algorithm)
 
         InFlight(long publisher, long sequence, int bytes, long sentNanos, long dueNanos) {
             this.publisher = publisher;
@@ -39,7 +39,7 @@ final class PeerLink {
         long first;
         long last;
         int count;
-        int hops; // of the newest one
+        int hops; // hop count of the newest message
 
         LazyRange(PublisherLog log, long sequence) {
             this.log = log;
@@ -49,20 +49,20 @@ final class PeerLink {
     }
 
     final Address address;
-    final List<TopicMessage> outbox = new ArrayList<>(); // they share the next packet
+    final List<TopicMessage> outbox = new ArrayList<>(); // messages for the next packet
     int outboxBytes;
     long nextPacketNanos = Long.MIN_VALUE; // earliest time of the next packet
     long pacingNanos; // current pacing delay between packets
     boolean isBursting; // the outbox started filling during that delay
     final List<InFlight> inFlight = new ArrayList<>();
     final Set<PublisherLog> acksDue = new LinkedHashSet<>(); // logs to ack
-    final List<LazyRange> lazy = new ArrayList<>(); // to be announced
+    final List<LazyRange> lazyAnnouncements = new ArrayList<>(); // to be announced
     boolean lazyDeferred; // deferred once, because the peer may announce the same messages first
     long bytesInFlight;
     long ackedNanos = Long.MIN_VALUE / 2; // when the peer last acked
     long retryNanos = Long.MAX_VALUE; // when to ask for overdue acks
     int unackedBestEffort; // best-effort messages received from it since our last ack
-    int unackedReliable; // the same for reliable messages
+    int unackedReliable; // reliable messages received from it since our last ack
     int ackDeferrals; // how often the next ack was deferred
     long rttNanos = Long.MAX_VALUE; // the latest RTT
 
@@ -150,6 +150,6 @@ final class PeerLink {
     }
 
     boolean isIdle() {
-        return outbox.isEmpty() && inFlight.isEmpty() && acksDue.isEmpty() && lazy.isEmpty();
+        return outbox.isEmpty() && inFlight.isEmpty() && acksDue.isEmpty() && lazyAnnouncements.isEmpty();
     }
 }

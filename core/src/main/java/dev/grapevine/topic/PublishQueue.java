@@ -23,8 +23,9 @@ final class PublishQueue {
     private static final class LocalTopic {
         final PublisherLog log;
         final ArrayDeque<Queued> queued = new ArrayDeque<>();
-        final Map<Address, Long> reported = new LinkedHashMap<>(); // how far each member has received
-        long firstNanos = Long.MIN_VALUE;
+        final Map<Address, Long> reported =
+                new LinkedHashMap<>(); // highest contiguous sequence number that each member has reported
+        long firstPublishNanos = Long.MIN_VALUE;
         long inquireNanos = Long.MIN_VALUE; // earliest time of the next inquiry
 
         LocalTopic(PublisherLog log) {
@@ -43,9 +44,9 @@ final class PublishQueue {
     private final BroadcastTree tree;
     private final Map<PublisherId, LocalTopic> topics =
             new LinkedHashMap<>(); // by topic and settings, for any generation
-    private final Set<LocalTopic> busy = new LinkedHashSet<>(); // those with waiting messages
+    private final Set<LocalTopic> pendingTopics = new LinkedHashSet<>(); // topics with queued messages
     // By publisher key: the sequence at which the publisher wants a delivery report.
-    private final LinkedHashMap<Long, Long> inquired = new LinkedHashMap<>();
+    private final LinkedHashMap<Long, Long> pendingInquiries = new LinkedHashMap<>();
     private int queued;
     private long queuedBytes;
 
@@ -71,7 +72,7 @@ final class PublishQueue {
         LocalTopic topic = topics.get(publisher);
         if (topic == null) topic = open(publisher);
         topic.queued.add(new Queued(command, publish));
-        busy.add(topic);
+        pendingTopics.add(topic);
         queued++;
         queuedBytes += bytes;
     }
@@ -86,16 +87,16 @@ final class PublishQueue {
     void drain() {
         for (LocalTopic topic; queued > 0 && (topic = nextReady()) != null; ) {
             Queued first = topic.queued.removeFirst();
-            if (topic.queued.isEmpty()) busy.remove(topic);
+            if (topic.queued.isEmpty()) pendingTopics.remove(topic);
             queued--;
             queuedBytes -= first.publish.bytes().length;
-            if (topic.firstNanos == Long.MIN_VALUE) topic.firstNanos = context.nowNanos;
+            if (topic.firstPublishNanos == Long.MIN_VALUE) topic.firstPublishNanos = context.nowNanos;
             publishNow(topic.log, first);
         }
     }
 
     private void publishNow(PublisherLog log, Queued next) {
-        long sequence = log.highest + 1;
+        long sequence = log.highestSequence + 1;
         log.markSeen(sequence);
         Content large = next.publish.large();
         if (large != null) largeMessages.store(large, context.nowNanos + log.publisher.windowNanos());
@@ -107,21 +108,21 @@ final class PublishQueue {
         context.published++;
         context.effects.add(new Effect.Complete<>(next.command, new TopicCommand.Published(log.publisher, sequence)));
         store.deliver(log, sequence);
-        tree.plan(log);
+        tree.precomputeTree(log);
         tree.forward(log, sequence, null);
     }
 
     private @Nullable LocalTopic nextReady() {
-        for (LocalTopic topic : busy)
+        for (LocalTopic topic : pendingTopics)
             if (isReady(topic, topic.queued.getFirst().publish.bytes().length)) return topic;
-        context.setIfUnset(Task.DRAIN, context.nowNanos + context.settings.ackNanos());
+        context.setIfUnset(Task.DRAIN, context.nowNanos + context.settings.ackDelayNanos());
         return null;
     }
 
     private boolean isReady(LocalTopic topic, int bytes) {
         boolean large = bytes > TopicMessage.MAX_BYTES;
         if (large && !largeMessages.hasRoom(bytes)) return false;
-        if (topic.firstNanos == Long.MIN_VALUE || context.neighbors.isEmpty()) return true;
+        if (topic.firstPublishNanos == Long.MIN_VALUE || context.neighbors.isEmpty()) return true;
         boolean anyChild = false;
         for (Address peer : context.neighbors) {
             if (!topic.log.pushesTo(peer)) continue;
@@ -134,7 +135,8 @@ final class PublishQueue {
         }
         // The first message builds the tree. Without this wait, the next ones would be announced one by one.
         return anyChild
-                || context.nowNanos - topic.firstNanos >= context.adaptiveTimeout(16 * context.settings.retryNanos());
+                || context.nowNanos - topic.firstPublishNanos
+                        >= context.adaptiveTimeout(16 * context.settings.ackTimeoutNanos());
     }
 
     /** Switches to a new generation, after this node's was superseded or used by another process. */
@@ -144,11 +146,11 @@ final class PublishQueue {
             LocalTopic before = entry.getValue();
             before.log.local = false; // a clone of this process may continue it
             topics.remove(entry.getKey());
-            busy.remove(before);
+            pendingTopics.remove(before);
             if (before.queued.isEmpty()) continue;
             LocalTopic next = open(entry.getKey());
             next.queued.addAll(before.queued);
-            busy.add(next);
+            pendingTopics.add(next);
         }
     }
 
@@ -174,13 +176,13 @@ final class PublishQueue {
         context.effects.add(
                 new Effect.Complete<>(command, new Delivery(request.sequence(), received, context.liveMembers)));
         if (received >= context.liveMembers || context.nowNanos < topic.inquireNanos) return;
-        topic.inquireNanos = context.nowNanos + context.settings.retryNanos();
+        topic.inquireNanos = context.nowNanos + context.settings.ackTimeoutNanos();
         context.effects.add(new Effect.Broadcast<>(new TopicMessage.Inquire(topic.log.key, request.sequence())));
     }
 
     void onInquiry(TopicMessage.Inquire inquiry) {
-        inquired.merge(inquiry.publisher(), inquiry.sequence(), Math::max);
-        if (inquired.size() > MAX_INQUIRIES) inquired.pollFirstEntry();
+        pendingInquiries.merge(inquiry.publisher(), inquiry.sequence(), Math::max);
+        if (pendingInquiries.size() > MAX_INQUIRIES) pendingInquiries.pollFirstEntry();
         PublisherLog log = context.logs.get(inquiry.publisher());
         if (log != null) report(log);
     }
@@ -189,12 +191,12 @@ final class PublishQueue {
      * Sends the delivery report that this log's publisher has asked for, once all messages up to its sequence are here.
      */
     void report(PublisherLog log) {
-        Long sequence = inquired.isEmpty() || log.local ? null : inquired.get(log.key);
+        Long sequence = pendingInquiries.isEmpty() || log.local ? null : pendingInquiries.get(log.key);
         if (sequence == null) return;
         long low = largeMessages.completeUpTo(log);
         Member publisher = context.node().member(log.publisher.origin());
         if (low < sequence || publisher == null) return;
-        inquired.remove(log.key);
+        pendingInquiries.remove(log.key);
         context.send(publisher.address(), new TopicMessage.Report(log.key, low));
     }
 
@@ -202,7 +204,7 @@ final class PublishQueue {
         PublisherLog log = context.logs.get(report.publisher());
         LocalTopic topic = log == null ? null : topics.get(log.publisher.withGeneration(0));
         if (topic != null && topic.log == log && topic.reported.size() < MAX_REPORTERS)
-            topic.reported.merge(from, Math.min(report.low(), log.highest), Math::max);
+            topic.reported.merge(from, Math.min(report.low(), log.highestSequence), Math::max);
     }
 
     void onLeft(Address member) {

@@ -61,9 +61,9 @@ final class PublisherLog {
     static final class Link {
         final Address peer;
         boolean child; // eager push if true, otherwise lazy announcements
-        boolean fresh = true; // nothing was announced yet
-        int hops = -1; // of its newest lazy announcement
-        private long low; // the neighbor has everything up to here
+        boolean unannounced = true; // nothing was announced yet
+        int hops = -1; // hop count of its newest lazy announcement
+        private long contiguousUpTo; // the neighbor has every message up to this sequence number
 
         private @Nullable Available announced; // the range it announced last
 
@@ -73,13 +73,13 @@ final class PublisherLog {
 
         /** Returns whether the neighbor has acked messages of this publisher. */
         boolean hasAcked() {
-            return low > 0;
+            return contiguousUpTo > 0;
         }
 
         /** Returns the first message from {@code sequence} on that the neighbor is not known to have. */
         long firstUnknown(long sequence) {
             Available range = announced;
-            long first = Math.max(sequence, low + 1);
+            long first = Math.max(sequence, contiguousUpTo + 1);
             return range != null && first >= range.first() && first <= range.sequence() ? range.sequence() + 1 : first;
         }
 
@@ -97,16 +97,17 @@ final class PublisherLog {
     final long key;
     boolean local; // published by this process
     final TreeMap<Long, Retained> retained = new TreeMap<>();
-    final TreeSet<Long> above = new TreeSet<>(); // seen beyond the first gap
+    final TreeSet<Long> outOfOrder = new TreeSet<>(); // sequence numbers seen beyond the first gap
     private final ArrayList<Link> links = new ArrayList<>(0); // few, so a search is faster than a map
-    long low; // everything up to here was seen or skipped; 0 until the start of the window is known
-    private long top; // cached result of topBefore
+    long contiguousUpTo; // every message up to this sequence number was seen or skipped; 0 until the oldest retained
+    // message is known
+    private long watermark; // cached result of watermarkAt
     int evictedEarly; // messages evicted out of arrival order
-    long highest;
-    private long acked; // some peer has acked everything up to here
-    private long highestReceived; // the highest that arrived
-    long claimedNanos = Long.MAX_VALUE; // when peers claimed a higher sequence
-    long deliveredUpTo; // FIFO only: everything up to here was delivered or skipped
+    long highestSequence;
+    private long acked; // some peer has acked every message up to this sequence number
+    private long highestReceived; // highest sequence number received, as opposed to skipped
+    long lossReportedNanos = Long.MAX_VALUE; // when peers reported the loss of a sequence number above the highest seen
+    long deliveredUpTo; // FIFO only: every message up to this sequence number was delivered or skipped
     long touchedNanos; // when the newest message arrived
     final long sinceNanos; // older messages may have been delivered before this log was last evicted
     long newestNanos; // when the newest message was published
@@ -117,12 +118,12 @@ final class PublisherLog {
     @Nullable
     Address parent;
 
-    int hops; // of the newest pushed message
-    long pushedNanos; // when it arrived
+    int hops; // hop count of the newest pushed message
+    long pushedNanos; // when the newest pushed message arrived
     int misses; // consecutive messages requested from peers other than the parent
     long lagNanos; // recent maximum delay of a push after its announcement
 
-    long pushedTo; // newest pushed best-effort message; gaps before it were requested
+    long highestPushed; // newest pushed best-effort message; gaps before it were requested
 
     PublisherLog(PublisherId publisher, boolean local, long nowNanos, long publishedNanos, long sinceNanos) {
         this.sinceNanos = sinceNanos;
@@ -145,48 +146,49 @@ final class PublisherLog {
     // ---- received messages
 
     boolean hasSeen(long sequence) {
-        return sequence <= low || above.contains(sequence);
+        return sequence <= contiguousUpTo || outOfOrder.contains(sequence);
     }
 
     /** Marks {@code sequence} as seen. */
     void markSeen(long sequence) {
-        highest = Math.max(highest, sequence);
+        highestSequence = Math.max(highestSequence, sequence);
         highestReceived = Math.max(highestReceived, sequence);
-        if (sequence == low + 1 && above.isEmpty()) { // fast path
-            low = sequence;
+        if (sequence == contiguousUpTo + 1 && outOfOrder.isEmpty()) { // fast path
+            contiguousUpTo = sequence;
             return;
         }
-        above.add(sequence);
+        outOfOrder.add(sequence);
         // Best effort does not repair old gaps, so skip them.
-        if (!isReliable() && above.size() > REORDER_WINDOW) low = Math.max(low, above.first() - 1);
-        advanceLow();
+        if (!isReliable() && outOfOrder.size() > REORDER_WINDOW)
+            contiguousUpTo = Math.max(contiguousUpTo, outOfOrder.first() - 1);
+        advanceContiguous();
     }
 
-    private void advanceLow() {
-        while (!above.isEmpty() && above.first() == low + 1) {
-            above.pollFirst();
-            low++;
+    private void advanceContiguous() {
+        while (!outOfOrder.isEmpty() && outOfOrder.first() == contiguousUpTo + 1) {
+            outOfOrder.pollFirst();
+            contiguousUpTo++;
         }
     }
 
     /**
-     * Handles a newly published message. If its sequence is below one that peers claimed, the claim was false and is
-     * rolled back.
+     * Handles a newly published message. If peers had reported a higher sequence number as lost, that report was false
+     * and is rolled back.
      */
     void onPublished(long sequence, long publishedNanos) {
-        if (sequence <= highestReceived || sequence > low || publishedNanos <= claimedNanos) return;
-        low = sequence - 1;
-        highest = low;
-        deliveredUpTo = Math.min(deliveredUpTo, low);
-        top = Math.min(top, low);
+        if (sequence <= highestReceived || sequence > contiguousUpTo || publishedNanos <= lossReportedNanos) return;
+        contiguousUpTo = sequence - 1;
+        highestSequence = contiguousUpTo;
+        deliveredUpTo = Math.min(deliveredUpTo, contiguousUpTo);
+        watermark = Math.min(watermark, contiguousUpTo);
     }
 
     /** Skips all missing messages up to {@code sequence}. */
     void skipTo(long sequence) {
-        highest = Math.max(highest, sequence);
-        low = Math.max(low, sequence);
-        above.headSet(sequence, true).clear();
-        advanceLow();
+        highestSequence = Math.max(highestSequence, sequence);
+        contiguousUpTo = Math.max(contiguousUpTo, sequence);
+        outOfOrder.headSet(sequence, true).clear();
+        advanceContiguous();
     }
 
     /** Records the eviction of a message that was published at that time. */
@@ -198,7 +200,7 @@ final class PublisherLog {
 
     /** Returns whether this node has published messages that no peer has acked. Only it can then report their loss. */
     boolean hasUnackedLocal() {
-        return local && acked < highest;
+        return local && acked < highestSequence;
     }
 
     /**
@@ -207,26 +209,26 @@ final class PublisherLog {
      */
     long evictedUpTo(long first) {
         Long next = retained.ceilingKey(first);
-        return next == null ? low : Math.min(low, next - 1);
+        return next == null ? contiguousUpTo : Math.min(contiguousUpTo, next - 1);
     }
 
     /** Returns the end of the gapless prefix that arrived before {@code nanos}. Never decreases. */
-    long topBefore(long nanos) {
-        while (top < low) {
-            Map.Entry<Long, Retained> next = retained.higherEntry(top);
-            if (next == null || next.getKey() > low) top = low;
+    long watermarkAt(long nanos) {
+        while (watermark < contiguousUpTo) {
+            Map.Entry<Long, Retained> next = retained.higherEntry(watermark);
+            if (next == null || next.getKey() > contiguousUpTo) watermark = contiguousUpTo;
             else if (next.getValue().receivedNanos > nanos) return next.getKey() - 1;
-            else top = next.getKey();
+            else watermark = next.getKey();
         }
-        return top;
+        return watermark;
     }
 
     // ---- neighbors
 
     /** Returns the link to a neighbor, created on first use. */
     Link link(Address neighbor) {
-        Link known = linkOrNull(neighbor);
-        if (known != null) return known;
+        Link existing = linkOrNull(neighbor);
+        if (existing != null) return existing;
         Link link = new Link(neighbor);
         links.add(link);
         return link;
@@ -277,7 +279,7 @@ final class PublisherLog {
     void onAck(Address peer, long sequence) {
         acked = Math.max(acked, sequence);
         Link link = linkOrNull(peer);
-        if (link != null) link.low = Math.max(link.low, sequence);
+        if (link != null) link.contiguousUpTo = Math.max(link.contiguousUpTo, sequence);
     }
 
     /** Records the range that the peer announced. */

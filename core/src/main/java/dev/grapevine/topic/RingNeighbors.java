@@ -55,18 +55,18 @@ public final class RingNeighbors {
         long hash = hash(member.name());
         boolean changed = false;
         for (int ring = 0; ring < RINGS; ring++) {
-            long ahead = position(hash, ring) - position(selfHash, ring);
-            changed |= offer(2 * ring, member, -ahead);
-            changed |= offer(2 * ring + 1, member, ahead);
+            long distance = position(hash, ring) - position(selfHash, ring);
+            changed |= offer(2 * ring, member, -distance);
+            changed |= offer(2 * ring + 1, member, distance);
         }
         return changed;
     }
 
     /** Puts the member in that slot if it is nearer than the current neighbor, or is that neighbor at a new address. */
     private boolean offer(int slot, Member member, long distance) {
-        Neighbor known = nearest[slot];
-        if (known != null && Long.compareUnsigned(distance, known.distance) >= 0) {
-            if (!known.name.equals(member.name()) || known.address.equals(member.address())) return false;
+        Neighbor neighbor = nearest[slot];
+        if (neighbor != null && Long.compareUnsigned(distance, neighbor.distance) >= 0) {
+            if (!neighbor.name.equals(member.name()) || neighbor.address.equals(member.address())) return false;
         }
         nearest[slot] = new Neighbor(member.name(), member.address(), distance);
         return true;
@@ -80,8 +80,8 @@ public final class RingNeighbors {
     boolean remove(String name) {
         boolean removed = false;
         for (int slot = 0; slot < nearest.length; slot++) {
-            Neighbor known = nearest[slot];
-            if (known == null || !known.name.equals(name)) continue;
+            Neighbor neighbor = nearest[slot];
+            if (neighbor == null || !neighbor.name.equals(name)) continue;
             nearest[slot] = null;
             removed = true;
         }
@@ -91,12 +91,12 @@ public final class RingNeighbors {
     /** Returns the current links, at most two per ring. */
     Set<Address> addresses() {
         Set<Address> addresses = new LinkedHashSet<>();
-        for (Neighbor known : nearest) if (known != null) addresses.add(known.address);
+        for (Neighbor neighbor : nearest) if (neighbor != null) addresses.add(neighbor.address);
         return addresses;
     }
 
     /** Returns the links of all names, by index: two on each ring, with repetitions. */
-    public static int[][] all(List<String> names) {
+    public static int[][] allLinks(List<String> names) {
         int count = names.size();
         int[][] links = new int[count][2 * RINGS];
         long[] hashes = new long[count];

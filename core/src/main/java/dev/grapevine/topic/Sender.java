@@ -24,12 +24,12 @@ final class Sender {
     static final long WINDOW_BYTES = 4 << 20;
 
     private static final int MAX_ANNOUNCED = 64;
-    private static final int MAX_RUN = TopicMessage.MAX_ENTRIES / 4;
+    private static final int MAX_LAZY_RANGE = TopicMessage.MAX_ENTRIES / 4;
     private static final int BEST_EFFORT_PER_ACK = 32;
     private static final int BURST_MESSAGES = 3; // this many messages per ack indicate a burst, so more may follow
-    private static final int MAX_UNACKED = 16; // with this many, the ack is not deferred
+    private static final int MAX_UNACKED = 16; // at this many unacked messages, the ack is no longer deferred
     private static final int MAX_ACK_DEFERRALS = 2;
-    private static final int MAX_SERVED = 256; // for one request
+    private static final int MAX_SERVED = 256; // messages per request
     private static final int MAX_SERVED_BYTES = 256 << 10;
 
     private final TopicContext context;
@@ -62,7 +62,7 @@ final class Sender {
         if (requested) return;
         long due = context.nowNanos
                 + context.adaptiveTimeout(
-                        log.isReliable() ? context.settings.retryNanos() : context.settings.graftNanos())
+                        log.isReliable() ? context.settings.ackTimeoutNanos() : context.settings.graftTimeoutNanos())
                 + tcpAllowanceNanos(message);
         PeerLink link = context.peer(to);
         link.push(new PeerLink.InFlight(log.key, sequence, message.bytes.length, context.nowNanos, due));
@@ -100,13 +100,14 @@ final class Sender {
                 return;
             }
             // The message is already in flight: the request crossed it or is a duplicate.
-            long responseNanos = context.withDelay(context.settings.requestNanos() / 2) + tcpAllowanceNanos(message);
+            long responseNanos =
+                    context.withDelay(context.settings.requestTimeoutNanos() / 2) + tcpAllowanceNanos(message);
             PeerLink.InFlight pending = link.newest(log.key, sequence, sequence);
             boolean pushed = pending != null
-                    && context.nowNanos - pending.sentNanos < context.withDelay(context.settings.ackNanos() / 2);
+                    && context.nowNanos - pending.sentNanos < context.withDelay(context.settings.ackDelayNanos() / 2);
             if (pushed || link.wasServed(log.key, sequence, context.nowNanos - responseNanos)) continue;
-            if (!link.tryServe(message.bytes.length, WINDOW_BYTES, context.settings.retryNanos(), context.nowNanos))
-                return;
+            if (!link.tryServe(
+                    message.bytes.length, WINDOW_BYTES, context.settings.ackTimeoutNanos(), context.nowNanos)) return;
             push(log, sequence, message, to, true);
             if (pending != null) pending.retransmitted = true;
             link.markServed(log.key, sequence, context.nowNanos);
@@ -120,18 +121,19 @@ final class Sender {
 
     void announce(Address to, PublisherLog log, long sequence, int hops) {
         PeerLink link = context.peer(to);
-        if (link.lazy.isEmpty()) context.setIfUnset(Task.FLUSH_LAZY, context.nowNanos + context.settings.lazyNanos());
+        if (link.lazyAnnouncements.isEmpty())
+            context.setIfUnset(Task.FLUSH_LAZY, context.nowNanos + context.settings.announceIntervalNanos());
         PeerLink.LazyRange range = null;
-        for (PeerLink.LazyRange candidate : link.lazy) if (candidate.log == log) range = candidate;
-        if (range == null || Math.abs(sequence - range.first) >= MAX_RUN) {
+        for (PeerLink.LazyRange candidate : link.lazyAnnouncements) if (candidate.log == log) range = candidate;
+        if (range == null || Math.abs(sequence - range.first) >= MAX_LAZY_RANGE) {
             range = new PeerLink.LazyRange(log, sequence);
-            link.lazy.add(range);
+            link.lazyAnnouncements.add(range);
         }
         range.first = Math.min(range.first, sequence);
         range.last = Math.max(range.last, sequence);
         range.count++;
         range.hops = hops;
-        if (link.lazy.size() >= MAX_ANNOUNCED) flushLazy(link);
+        if (link.lazyAnnouncements.size() >= MAX_ANNOUNCED) flushLazy(link);
     }
 
     /**
@@ -142,11 +144,11 @@ final class Sender {
     void flushLazy() {
         Address self = context.node().self().address();
         for (PeerLink link : context.peers.values()) {
-            if (link.lazy.isEmpty()) continue;
+            if (link.lazyAnnouncements.isEmpty()) continue;
             if (link.lazyDeferred || link.lagging || self.compareTo(link.address) < 0) flushLazy(link);
             else {
                 link.lazyDeferred = true;
-                context.setIfUnset(Task.FLUSH_LAZY, context.nowNanos + context.settings.lazyNanos());
+                context.setIfUnset(Task.FLUSH_LAZY, context.nowNanos + context.settings.announceIntervalNanos());
             }
         }
     }
@@ -154,7 +156,7 @@ final class Sender {
     private void flushLazy(PeerLink link) {
         List<Available> announced = new ArrayList<>();
         long count = 0;
-        for (PeerLink.LazyRange range : link.lazy) {
+        for (PeerLink.LazyRange range : link.lazyAnnouncements) {
             long first = range.log.firstUnknown(link.address, range.first, range.last);
             boolean contiguous = range.count == range.last - range.first + 1;
             while (first <= range.last) {
@@ -173,7 +175,7 @@ final class Sender {
                 first = last + 1;
             }
         }
-        link.lazy.clear();
+        link.lazyAnnouncements.clear();
         link.lazyDeferred = false;
         if (!announced.isEmpty()) context.send(link.address, new TopicMessage.Announce(Urgency.LAZY, announced));
     }
@@ -187,13 +189,14 @@ final class Sender {
             if (++link.unackedBestEffort < BEST_EFFORT_PER_ACK) return;
             link.unackedBestEffort = 0;
         } else link.unackedReliable++;
-        if (link.acksDue.isEmpty()) context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackNanos());
+        if (link.acksDue.isEmpty())
+            context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackDelayNanos());
         link.acksDue.add(log);
     }
 
     void ackNow(PublisherLog log, Address to, long sequence) {
-        List<Long> others = sequence > log.low ? List.of(sequence) : List.of();
-        context.send(to, new TopicMessage.Ack(List.of(new Acked(log.key, log.low, others))));
+        List<Long> selective = sequence > log.contiguousUpTo ? List.of(sequence) : List.of();
+        context.send(to, new TopicMessage.Ack(List.of(new Acked(log.key, log.contiguousUpTo, selective))));
     }
 
     /** Sends the delayed acks. During a burst an ack also waits for the next messages, which saves packets. */
@@ -203,7 +206,7 @@ final class Sender {
             if (link.unackedReliable >= BURST_MESSAGES
                     && link.unackedReliable < MAX_UNACKED
                     && link.ackDeferrals++ < MAX_ACK_DEFERRALS) {
-                context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackNanos());
+                context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackDelayNanos());
                 continue;
             }
             link.unackedReliable = 0;
@@ -216,18 +219,18 @@ final class Sender {
     }
 
     private static Acked acked(PublisherLog log) {
-        if (!log.isReliable()) return new Acked(log.key, log.highest, List.of());
-        if (log.above.isEmpty()) return new Acked(log.key, log.low, List.of());
-        List<Long> newest = log.above.reversed().stream()
+        if (!log.isReliable()) return new Acked(log.key, log.highestSequence, List.of());
+        if (log.outOfOrder.isEmpty()) return new Acked(log.key, log.contiguousUpTo, List.of());
+        List<Long> newest = log.outOfOrder.reversed().stream()
                 .limit(TopicMessage.MAX_SELECTIVE_ACKS)
                 .toList();
-        return new Acked(log.key, log.low, newest.reversed());
+        return new Acked(log.key, log.contiguousUpTo, newest.reversed());
     }
 
     void onAck(Address from, Acked acked) {
         PublisherLog log = context.logs.get(acked.publisher());
         if (log == null) return;
-        long low = Math.min(acked.low(), log.highest); // a peer cannot have unpublished messages
+        long low = Math.min(acked.low(), log.highestSequence); // a peer cannot have unpublished messages
         if (log.isReliable()) log.onAck(from, low);
         PeerLink link = context.peers.get(from);
         if (link != null) {
@@ -236,19 +239,19 @@ final class Sender {
             if (newest != null && newest.attempts == 0 && !newest.retransmitted)
                 context.addDelaySample(context.nowNanos - newest.sentNanos);
             link.release(log.key, 0, low);
-            for (long other : acked.selective()) link.release(log.key, other, other);
+            for (long sequence : acked.selective()) link.release(log.key, sequence, sequence);
             if (link.inFlight.isEmpty() && link.retryNanos != Long.MAX_VALUE) {
                 link.retryNanos = Long.MAX_VALUE;
                 context.timers.cancel(new Timer.Retry(from));
             }
         }
-        for (long other : acked.selective()) {
-            PublisherLog.Retained message = log.retained.get(other);
+        for (long sequence : acked.selective()) {
+            PublisherLog.Retained message = log.retained.get(sequence);
             if (message != null) message.addHolder(from);
             else if (!log.local
-                    && !log.hasSeen(other)
-                    && (!log.isReliable() || other <= log.low + PublisherLog.MAX_AHEAD))
-                gapRepair.addMissing(new MessageId(log.key, other), from, context.settings.graftNanos());
+                    && !log.hasSeen(sequence)
+                    && (!log.isReliable() || sequence <= log.contiguousUpTo + PublisherLog.MAX_AHEAD))
+                gapRepair.addMissing(new MessageId(log.key, sequence), from, context.settings.graftTimeoutNanos());
         }
     }
 
@@ -272,17 +275,17 @@ final class Sender {
                 announced.add(new Available(log.key, pending.sequence, message == null ? 0 : message.hops));
                 pending.attempts++;
                 pending.dueNanos = context.nowNanos
-                        + (context.adaptiveTimeout(context.settings.retryNanos())
+                        + (context.adaptiveTimeout(context.settings.ackTimeoutNanos())
                                 << Math.clamp(pending.attempts - 3, 0, 5));
                 // A child that acks other messages has only lost this one.
-                boolean isSilent =
-                        context.nowNanos - link.ackedNanos >= context.adaptiveTimeout(context.settings.retryNanos());
+                boolean isSilent = context.nowNanos - link.ackedNanos
+                        >= context.adaptiveTimeout(context.settings.ackTimeoutNanos());
                 if (pending.attempts >= 5 && isSilent) link.lagging = true;
             }
             next = Math.min(next, pending.dueNanos);
         }
         if (!announced.isEmpty()) context.send(peer, new TopicMessage.Announce(Urgency.ACK_NEEDED, announced));
-        if (next != Long.MAX_VALUE) retryAt(link, Math.max(next, context.nowNanos + context.settings.ackNanos()));
+        if (next != Long.MAX_VALUE) retryAt(link, Math.max(next, context.nowNanos + context.settings.ackDelayNanos()));
     }
 
     /** Schedules an early retry, because messages to that peer may be lost. */
@@ -291,7 +294,7 @@ final class Sender {
         if (link == null) return;
         link.clearServed();
         if (link.inFlight.isEmpty()) return;
-        long due = context.nowNanos + context.settings.retryNanos();
+        long due = context.nowNanos + context.settings.ackTimeoutNanos();
         for (PeerLink.InFlight pending : link.inFlight) pending.dueNanos = Math.min(pending.dueNanos, due);
         link.lagging = true;
         retryAt(link, due);

@@ -21,18 +21,19 @@ import org.jspecify.annotations.Nullable;
 final class TopicContext {
     private static final long MAX_DELAY_NANOS = 2_000_000_000L;
     private static final int MAX_DELAY_MULTIPLE =
-            5; // hops of delay to allow for; beyond that, a message is requested too early
+            5; // upper limit on the multiple of the delay that is added to a timeout
     private static final long MIN_DELAY_WINDOW_NANOS = 10_000_000_000L;
     private static final long RESUME_NANOS = 1_000_000_000L;
-    static final int WITNESSES = 3;
+    static final int LOSS_CONFIRMATIONS = 3;
     static final long SWEEP_NANOS = 1_000_000_000L; // shortest time between two sweeps
-    private static final int MAX_PACING_MULTIPLE = 4; // between two packets of a burst
-    private static final int MIN_WINDOW = 40; // more than a child may leave unacked
+    private static final int MAX_PACING_MULTIPLE = 4; // limits the pacing delay between two packets of a burst
+    private static final int MIN_WINDOW =
+            40; // minimum congestion window; larger than the number of messages that a child may leave unacked
 
     sealed interface Timer {
         record Retry(Address peer) implements Timer {}
 
-        /** Remind a member of publishers with messages since then; repeats after {@code waitNanos}. */
+        /** Reminds a member of publishers with messages since {@code sinceNanos}; repeats after {@code waitNanos}. */
         record Remind(String member, long sinceNanos, long waitNanos) implements Timer {}
     }
 
@@ -111,8 +112,8 @@ final class TopicContext {
     }
 
     /** Returns how many members must lack a message before it is reported as lost. */
-    int witnesses() {
-        return Math.clamp(liveMembers - 1, 1, WITNESSES);
+    int requiredLossConfirmations() {
+        return Math.clamp(liveMembers - 1, 1, LOSS_CONFIRMATIONS);
     }
 
     /** Sets a timer, or moves it if it is set for later. */
@@ -129,8 +130,8 @@ final class TopicContext {
     }
 
     PeerLink peer(Address address) {
-        PeerLink known = peers.get(address);
-        if (known != null) return known;
+        PeerLink existing = peers.get(address);
+        if (existing != null) return existing;
         setNoLater(Task.SWEEP, nowNanos + SWEEP_NANOS); // the sweep removes the link unless the peer is a neighbor
         PeerLink link = new PeerLink(address);
         peers.put(address, link);
@@ -179,10 +180,12 @@ final class TopicContext {
         for (TopicMessage message : link.outbox) effects.add(new Effect.Send<>(link.address, message));
         link.outbox.clear();
         link.outboxBytes = 0;
-        long shortest = settings.packetNanos() + delayNanos / 4;
+        long minPacingNanos = settings.packetIntervalNanos() + delayNanos / 4;
         link.pacingNanos = link.isBursting
-                ? Math.max(shortest, Math.min(2 * link.pacingNanos, MAX_PACING_MULTIPLE * settings.packetNanos()))
-                : shortest;
+                ? Math.max(
+                        minPacingNanos,
+                        Math.min(2 * link.pacingNanos, MAX_PACING_MULTIPLE * settings.packetIntervalNanos()))
+                : minPacingNanos;
         link.nextPacketNanos = nowNanos + link.pacingNanos;
     }
 
@@ -216,14 +219,14 @@ final class TopicContext {
 
     /** Adds a delay sample: the time to an ack, or the lateness of a timer. */
     void addDelaySample(long nanos) {
-        long extraNanos = Math.clamp(nanos - settings.ackNanos(), 0, MAX_DELAY_NANOS);
+        long extraNanos = Math.clamp(nanos - settings.ackDelayNanos(), 0, MAX_DELAY_NANOS);
         if (windowStartNanos == Long.MIN_VALUE || nowNanos - windowStartNanos > MIN_DELAY_WINDOW_NANOS) {
             windowStartNanos = nowNanos;
             previousMinDelayNanos = minDelayNanos;
             minDelayNanos = MAX_DELAY_NANOS;
         }
         minDelayNanos = Math.min(minDelayNanos, extraNanos);
-        long step = (delayNanos + settings.ackNanos() / 8) / 16 + 1;
+        long step = (delayNanos + settings.ackDelayNanos() / 8) / 16 + 1;
         delayNanos = extraNanos > delayNanos
                 ? Math.min(extraNanos, delayNanos + 3 * step)
                 : Math.max(extraNanos, delayNanos - step);
@@ -235,7 +238,8 @@ final class TopicContext {
      */
     int congestionWindow(int max) {
         long queued = Math.max(0, delayNanos - Math.min(minDelayNanos, previousMinDelayNanos));
-        return (int) Math.max(Math.min(max, MIN_WINDOW), max * settings.ackNanos() / (settings.ackNanos() + queued));
+        return (int) Math.max(
+                Math.min(max, MIN_WINDOW), max * settings.ackDelayNanos() / (settings.ackDelayNanos() + queued));
     }
 
     /** Returns {@code nanos} plus the current delay. */
@@ -245,6 +249,6 @@ final class TopicContext {
 
     /** Returns a timeout of {@code nanos}, extended by a multiple of the current delay. */
     long adaptiveTimeout(long nanos) {
-        return nanos + delayNanos * Math.clamp(nanos / (2 * settings.ackNanos()), 1, MAX_DELAY_MULTIPLE);
+        return nanos + delayNanos * Math.clamp(nanos / (2 * settings.ackDelayNanos()), 1, MAX_DELAY_MULTIPLE);
     }
 }

@@ -176,7 +176,7 @@ public sealed interface TopicMessage extends Encodable {
         }
     }
 
-    /** The sender has seen everything from {@code publisher} up to {@code top}. */
+    /** The sender has seen every message from {@code publisher} up to sequence number {@code top}. */
     record Watermark(long publisher, long top) implements Encodable {
         @Override
         public Watermark visitFields(Fields f) {
@@ -215,7 +215,7 @@ public sealed interface TopicMessage extends Encodable {
         }
     }
 
-    /** Reports to the publisher that everything up to {@code low} is here. */
+    /** Reports to the publisher that the sender has every message up to sequence number {@code low}. */
     record Report(long publisher, long low) implements TopicMessage {
         @Override
         public Report visitBody(Fields f) {

@@ -120,15 +120,15 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     public List<SequenceRange> syncRanges() {
         List<SequenceRange> ranges = new ArrayList<>();
         for (PublisherLog log : context.logs.values())
-            if (log.isReliable() && !log.retained.isEmpty() && log.low > 0)
-                ranges.add(new SequenceRange(log.key, 1, log.low));
+            if (log.isReliable() && !log.retained.isEmpty() && log.contiguousUpTo > 0)
+                ranges.add(new SequenceRange(log.key, 1, log.contiguousUpTo));
         return ranges;
     }
 
     @Override
     public boolean contains(SequenceRange range) {
         PublisherLog log = context.logs.get(range.source());
-        return log != null && (log.local || log.low >= range.last());
+        return log != null && (log.local || log.contiguousUpTo >= range.last());
     }
 
     @Override
@@ -175,11 +175,11 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             long deadline = context.timers.nextDeadlineNanos();
             Timer due = context.timers.pollDue(context.nowNanos);
             if (due == null) return;
-            // A node that is late itself must not conclude that its peers are.
+            // If this node's own timer fired late, extend the timeout instead of blaming the peer.
             boolean isTimeout = due instanceof Timer.Retry || due instanceof MessageId;
-            if (isTimeout && context.nowNanos - deadline > context.settings.ackNanos()) {
+            if (isTimeout && context.nowNanos - deadline > context.settings.ackDelayNanos()) {
                 context.addDelaySample(context.nowNanos - deadline);
-                context.timers.set(due, context.nowNanos + context.settings.ackNanos());
+                context.timers.set(due, context.nowNanos + context.settings.ackDelayNanos());
                 continue;
             }
             switch (due) {

@@ -22,37 +22,37 @@ public record TopicSettings(long roundTripNanos, long bufferBytes, long historyN
      * Returns how long a publisher stays in anti-entropy after its last message expires. This is shorter than the
      * history, so that despite clock skew no node asks for a log that others have dropped.
      */
-    long compareNanos() {
+    long antiEntropyWindowNanos() {
         return historyNanos - historyNanos / 8;
     }
 
     /** Returns the minimum time between two packets to one peer, unless they are full. */
-    long packetNanos() {
+    long packetIntervalNanos() {
         return roundTripNanos / 2;
     }
 
     /** Returns how long acks are delayed for batching. */
-    long ackNanos() {
+    long ackDelayNanos() {
         return 5 * roundTripNanos;
     }
 
     /** Returns the request timeout, which backs off after several attempts. */
-    long requestNanos() {
+    long requestTimeoutNanos() {
         return 10 * roundTripNanos;
     }
 
     /** Returns the ack timeout of a pushed message, which backs off after several attempts. */
-    long retryNanos() {
+    long ackTimeoutNanos() {
         return 25 * roundTripNanos;
     }
 
     /** Returns how long announcements are batched. */
-    long lazyNanos() {
+    long announceIntervalNanos() {
         return 50 * roundTripNanos;
     }
 
     /** Returns how long the tree has to deliver an announced message. A link can repair its own losses in this time. */
-    long graftNanos() {
+    long graftTimeoutNanos() {
         return 200 * roundTripNanos;
     }
 

@@ -135,7 +135,9 @@ class ReconciliationCostTest {
                 else if (changed)
                     items.set(
                             index,
-                            saved(old.key(), old.merged().afterWrite(old.merged().context(), sibling)));
+                            saved(
+                                    old.key(),
+                                    old.merged().afterWrite(old.merged().context(), sibling)));
                 else items.add(saved(key(ENTRIES + i), new Entry(VersionVector.of(writer, i + 1), List.of(sibling))));
                 completed = completed.with(writer, i + 1);
                 if (i % 2 == 0) collected = collected.with(writer, i + 1);

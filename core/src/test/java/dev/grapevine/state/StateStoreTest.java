@@ -18,7 +18,8 @@ class StateStoreTest {
         local.put(LOCAL, KEY, null, Value.of(new byte[] {1}), 0);
         remote.merge(KEY, local.getMerged(KEY));
         local.remove(LOCAL, KEY, null);
-        assertThat(local.collector.collect(local.collector.requiredVersions(10))).isOne();
+        assertThat(local.collector.collect(local.collector.requiredVersions(10)))
+                .isOne();
         assertThat(local.getMerged(KEY)).isEqualTo(Entry.ABSENT);
         long version = remote.put(REMOTE, KEY, VersionVector.EMPTY, Value.of(new byte[] {2}), 0);
         remote.remove(REMOTE, KEY, VersionVector.EMPTY.with(REMOTE, version));

@@ -230,8 +230,8 @@ public final class TopicCluster {
     private void relink() {
         view = new ArrayList<>();
         for (Node node : nodes) if (!node.down || node.undetected) view.add(node);
-        int[][] all =
-                RingNeighbors.all(view.stream().map(node -> node.self.name()).toList());
+        int[][] all = RingNeighbors.allLinks(
+                view.stream().map(node -> node.self.name()).toList());
         for (int i = 0; i < view.size(); i++) {
             Node node = view.get(i);
             if (node.down) continue;
