@@ -62,7 +62,7 @@ class ArchitectureTest {
     private static final Pattern MODULE_OF_PATH = Pattern.compile("/([a-z-]+)/target/");
 
     private static final JavaClasses ALL = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS).withImportOption(location -> !location.contains("-tests.jar"))
             .importPackages("dev.grapevine");
 
     @Test

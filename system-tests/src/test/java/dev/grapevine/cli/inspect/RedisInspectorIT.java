@@ -162,8 +162,9 @@ class RedisInspectorIT {
         try (ServerSocket free = new ServerSocket(0)) {
             port = free.getLocalPort();
         }
-        Jedis server = servers.start(
-                "--tls-port",
+        // Redis drops a bus link whose handshake exceeds the node timeout, as a cold JVM's TLS handshake does with the
+// 1 s of the other tests. This one is not about timeouts, so it uses Redis' default.
+Jedis server = servers.start("--cluster-node-timeout", "15000", "--tls-port",
                 "" + port,
                 "--tls-cluster",
                 "yes",
