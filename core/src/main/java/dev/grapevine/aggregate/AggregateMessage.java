@@ -24,7 +24,7 @@ public record AggregateMessage(
     /** Largest value and largest sum. Averages of such numbers can still be encoded. */
     static final double MAX_VALUE = 1e300;
 
-    static final double MAX_SHARE = 1e30; // of nodes, and in a bucket
+    static final double MAX_SHARE = 1e30; // upper limit of a node count, weight or bucket weight
 
     @Override
     public AggregateMessage visitFields(Fields f) {

@@ -45,7 +45,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private static final long RETRY_NANOS = 150_000_000L;
     private static final int MAX_ATTEMPTS = 12;
     private static final int MAX_CACHED_REPLIES = 1024; // recent flows kept per aggregate, for retried offers
-    private static final int MAX_OFFERED = 8;
+    private static final int MAX_PENDING_OFFERS = 8;
     private static final int EARLY_DIVISOR = 3; // a first value still counts in the first third of an epoch
 
     private sealed interface Timer {
@@ -54,9 +54,9 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         record Retry(Aggregate aggregate, int sequence) implements Timer {}
     }
 
-    private record Served(Address peer, int sequence) {}
+    private record ReplyKey(Address peer, int sequence) {}
 
-    private record Offered(Address peer, AggregateMessage offer, int attempts) {}
+    private record PendingOffer(Address peer, AggregateMessage offer, int attempts) {}
 
     /** This node's state for one aggregate. */
     static final class Aggregate {
@@ -65,7 +65,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         @Nullable
         Double value;
 
-        boolean counted; // a value of this node is part of this epoch
+        boolean counted; // whether this node's value is included in this epoch
         long epoch;
         int cycles;
         int sequence;
@@ -77,8 +77,8 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         @Nullable
         AggregateResult completed;
 
-        final LinkedHashMap<Integer, Offered> offered = new LinkedHashMap<>();
-        final LinkedHashMap<Served, AggregateMessage> replies = new LinkedHashMap<>();
+        final LinkedHashMap<Integer, PendingOffer> offered = new LinkedHashMap<>();
+        final LinkedHashMap<ReplyKey, AggregateMessage> replies = new LinkedHashMap<>();
 
         Aggregate(String name) {
             this.name = name;
@@ -88,17 +88,17 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             return new AggregateMessage(name, epoch, isFlow, exchange, leader, part, min, max);
         }
 
-        void widen(AggregateMessage remote) {
+        void mergeExtremes(AggregateMessage remote) {
             min = Math.min(min, remote.min());
             max = Math.max(max, remote.max());
         }
 
         /** Adds this node's value to the sums, like that of a node that joins during an epoch. */
-        void count(double own) {
+        void addLocalValue(double localValue) {
             counted = true;
-            mass = mass.plus(Mass.of(own), 1);
-            min = Math.min(min, own);
-            max = Math.max(max, own);
+            mass = mass.plus(Mass.of(localValue), 1);
+            min = Math.min(min, localValue);
+            max = Math.max(max, localValue);
         }
 
         /** Follows the smaller leader, and returns a peer's mass. A former leader's weight counts on neither side. */
@@ -116,16 +116,16 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
         AggregateResult result() {
             double weight = mass.weight();
-            boolean known = weight > 0;
-            boolean any = mass.count() > 0;
+            boolean hasWeight = weight > 0;
+            boolean hasCount = mass.count() > 0;
             return new AggregateResult(
                     name,
                     epoch,
                     cycles,
-                    known ? mass.nodes() / weight : Double.NaN,
-                    known ? mass.count() / weight : Double.NaN,
-                    known ? mass.sum() / weight : Double.NaN,
-                    any ? mass.sum() / mass.count() : Double.NaN,
+                    hasWeight ? mass.nodes() / weight : Double.NaN,
+                    hasWeight ? mass.count() / weight : Double.NaN,
+                    hasWeight ? mass.sum() / weight : Double.NaN,
+                    hasCount ? mass.sum() / mass.count() : Double.NaN,
                     hasValues() ? min : Double.NaN,
                     hasValues() ? max : Double.NaN,
                     mass.histogram().toDistribution(min, max));
@@ -195,20 +195,20 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             switch (due) {
                 case Timer.Cycle(Aggregate aggregate) -> cycle(aggregate, context);
                 case Timer.Retry(Aggregate aggregate, int sequence) -> {
-                    Offered offered = aggregate.offered.remove(sequence);
+                    PendingOffer offered = aggregate.offered.remove(sequence);
                     if (offered != null && offered.attempts() < MAX_ATTEMPTS)
-                        offer(aggregate, new Offered(offered.peer(), offered.offer(), offered.attempts() + 1));
+                        offer(aggregate, new PendingOffer(offered.peer(), offered.offer(), offered.attempts() + 1));
                 }
             }
         }
     }
 
     private void contribute(String name, double value) {
-        Aggregate known = aggregates.get(name);
-        if (known != null) {
-            known.value = value;
-            if (!known.counted && EARLY_DIVISOR * known.cycles <= cyclesPerEpoch)
-                known.count(value); // enough cycles remain
+        Aggregate existing = aggregates.get(name);
+        if (existing != null) {
+            existing.value = value;
+            if (!existing.counted && EARLY_DIVISOR * existing.cycles <= cyclesPerEpoch)
+                existing.addLocalValue(value); // enough cycles remain
             return;
         }
         int bytes = Wire.utf8Size(name);
@@ -224,7 +224,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         aggregate.value = value;
         aggregates.put(aggregate.name, aggregate);
         restart(aggregate, epoch);
-        // A random phase, so that nodes do not all send at the same moment.
+        // A random phase, so that nodes do not all send at the same time.
         timers.set(new Timer.Cycle(aggregate), nowNanos + random.nextLong(CYCLE_NANOS) + 1);
     }
 
@@ -239,11 +239,11 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         aggregate.mass = Mass.NO_VALUE.withWeight(1);
         aggregate.min = Double.POSITIVE_INFINITY;
         aggregate.max = Double.NEGATIVE_INFINITY;
-        if (aggregate.value != null) aggregate.count(aggregate.value);
+        if (aggregate.value != null) aggregate.addLocalValue(aggregate.value);
     }
 
-    private void complete(Aggregate aggregate, long next) {
-        // A node that joined during the epoch has a result too, unless it joined too late to know much.
+    private void completeEpoch(Aggregate aggregate, long next) {
+        // A node that joined during the epoch publishes a result too, if it took part in at least half of the cycles.
         if (2 * aggregate.cycles >= cyclesPerEpoch) {
             AggregateResult result = aggregate.result();
             aggregate.completed = result;
@@ -264,7 +264,8 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
     private void cycle(Aggregate aggregate, ProtocolContext context) {
         timers.set(new Timer.Cycle(aggregate), nowNanos + CYCLE_NANOS);
-        if (aggregate.cycles >= cyclesPerEpoch) complete(aggregate, aggregate.epoch + 1 & AggregateMessage.MAX_EPOCH);
+        if (aggregate.cycles >= cyclesPerEpoch)
+            completeEpoch(aggregate, aggregate.epoch + 1 & AggregateMessage.MAX_EPOCH);
         if (!aggregates.containsKey(aggregate.name)) return;
         aggregate.cycles++;
         for (Address peer : context.samplePeers(1)) offer(aggregate, peer);
@@ -273,14 +274,14 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private void offer(Aggregate aggregate, Address peer) {
         aggregate.sequence = aggregate.sequence + 1 & Integer.MAX_VALUE;
         AggregateMessage offer = aggregate.toMessage(false, aggregate.sequence, aggregate.mass);
-        if (aggregate.offered.size() >= MAX_OFFERED) {
+        if (aggregate.offered.size() >= MAX_PENDING_OFFERS) {
             int oldest = aggregate.offered.pollFirstEntry().getKey();
             timers.cancel(new Timer.Retry(aggregate, oldest));
         }
-        offer(aggregate, new Offered(peer, offer, 1));
+        offer(aggregate, new PendingOffer(peer, offer, 1));
     }
 
-    private void offer(Aggregate aggregate, Offered offered) {
+    private void offer(Aggregate aggregate, PendingOffer offered) {
         aggregate.offered.put(offered.offer().sequence(), offered);
         timers.set(new Timer.Retry(aggregate, offered.offer().sequence()), nowNanos + RETRY_NANOS);
         effects.add(new Effect.Send<>(offered.peer(), offered.offer()));
@@ -302,7 +303,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             offer(aggregate, from); // the peer's epoch has ended; this offer moves it to ours
             return;
         }
-        if (isNewer(message.epoch(), aggregate.epoch)) complete(aggregate, message.epoch());
+        if (isNewer(message.epoch(), aggregate.epoch)) completeEpoch(aggregate, message.epoch());
         if (aggregates.containsKey(message.name())) respond(aggregate, from, message);
     }
 
@@ -316,27 +317,27 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     }
 
     private void respond(Aggregate aggregate, Address from, AggregateMessage offer) {
-        Served served = new Served(from, offer.sequence());
-        AggregateMessage reply = aggregate.replies.get(served);
+        ReplyKey replyKey = new ReplyKey(from, offer.sequence());
+        AggregateMessage reply = aggregate.replies.get(replyKey);
         if (reply == null) {
             Mass remote = aggregate.followLeader(offer);
             Mass flow = aggregate.mass.flowFrom(remote);
             aggregate.mass = aggregate.mass.plus(flow, 1);
             reply = aggregate.toMessage(true, offer.sequence(), flow);
-            aggregate.widen(offer);
+            aggregate.mergeExtremes(offer);
             if (aggregate.replies.size() >= MAX_CACHED_REPLIES) aggregate.replies.pollFirstEntry();
-            aggregate.replies.put(served, reply);
+            aggregate.replies.put(replyKey, reply);
         }
         effects.add(new Effect.Send<>(from, reply));
     }
 
     private void onFlow(Aggregate aggregate, Address from, AggregateMessage flow) {
-        Offered offered = aggregate.offered.get(flow.sequence());
+        PendingOffer offered = aggregate.offered.get(flow.sequence());
         if (offered == null || !offered.peer().equals(from)) return;
         aggregate.offered.remove(flow.sequence());
         timers.cancel(new Timer.Retry(aggregate, flow.sequence()));
         Mass moved = aggregate.followLeader(flow);
         aggregate.mass = aggregate.mass.plus(moved, -1);
-        aggregate.widen(flow);
+        aggregate.mergeExtremes(flow);
     }
 }

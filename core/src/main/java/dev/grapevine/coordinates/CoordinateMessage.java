@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("exports") // for this project's own modules
 public record CoordinateMessage(@Nullable Coordinate coordinate) implements Encodable {
-    private static final double MAX_SECONDS = 1000; // seconds
+    private static final double MAX_SECONDS = 1000;
 
     @Override
     public CoordinateMessage visitFields(Fields f) {

@@ -33,7 +33,7 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
         @Nullable
         Coordinate coordinate;
 
-        long atNanos; // when it arrived
+        long atNanos; // when the coordinate arrived
     }
 
     private record PendingEstimate(long command, Member source, Member target, long sinceNanos) {
@@ -43,7 +43,7 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
     }
 
     private final Vivaldi vivaldi;
-    private final Map<Address, Peer> peers = new HashMap<>(); // of members that were asked; never iterated
+    private final Map<Address, Peer> peers = new HashMap<>(); // members whose coordinate was requested; never iterated
     private final List<PendingEstimate> pending = new ArrayList<>(); // oldest first
     private long requestedNanos;
     private int requests;
@@ -57,16 +57,16 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
      * coordinate is unknown.
      */
     public long detourNanos(Member relay, Member target) {
-        Coordinate middle = coordinateOf(relay);
-        Coordinate end = coordinateOf(target);
-        return middle == null || end == null
+        Coordinate relayCoordinate = coordinateOf(relay);
+        Coordinate targetCoordinate = coordinateOf(target);
+        return relayCoordinate == null || targetCoordinate == null
                 ? -1
-                : vivaldi.coordinate().distanceNanos(middle) + middle.distanceNanos(end);
+                : vivaldi.coordinate().distanceNanos(relayCoordinate) + relayCoordinate.distanceNanos(targetCoordinate);
     }
 
     private @Nullable Coordinate coordinateOf(Member member) {
-        Peer known = peers.get(member.address());
-        return known == null ? null : known.coordinate;
+        Peer cached = peers.get(member.address());
+        return cached == null ? null : cached.coordinate;
     }
 
     @Override
@@ -82,25 +82,26 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
                 if (context.nowNanos() - requestedNanos >= interval) request(peer, context, effects);
             }
             case Input.Received(Address from, CoordinateMessage(Coordinate coordinate)) -> {
-                Peer known = peers.get(from); // null if this node did not request it
+                Peer cached = peers.get(from); // null if this node did not request it
                 if (coordinate == null)
                     effects.add(new Effect.Send<>(from, new CoordinateMessage(vivaldi.coordinate())));
-                else if (known != null) {
-                    known.coordinate = coordinate;
-                    known.atNanos = context.nowNanos();
+                else if (cached != null) {
+                    cached.coordinate = coordinate;
+                    cached.atNanos = context.nowNanos();
                 }
             }
             case Input.RttMeasured(Member member, long nanos) -> {
-                Peer known = peers.get(member.address());
-                if (known != null && known.coordinate != null) vivaldi.update(known, known.coordinate, nanos);
+                Peer cached = peers.get(member.address());
+                if (cached != null && cached.coordinate != null) vivaldi.update(cached, cached.coordinate, nanos);
             }
             case Input.MembershipChanged(MemberChanged change)
             when !change.member().isLive() -> peers.remove(change.member().address());
             case Input.CommandReceived(long id, CoordinateCommand.RoundTrip(String source, String target)) -> {
                 if (pending.size() >= MAX_PENDING)
                     throw new IllegalArgumentException("too many pending RTT estimates: the limit is " + MAX_PENDING);
-                Member first = locate(source, context, effects);
-                pending.add(new PendingEstimate(id, first, locate(target, context, effects), context.nowNanos()));
+                Member first = requestCoordinateOf(source, context, effects);
+                pending.add(new PendingEstimate(
+                        id, first, requestCoordinateOf(target, context, effects), context.nowNanos()));
             }
             default -> {}
         }
@@ -108,14 +109,15 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
     }
 
     private void request(Address peer, ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
-        if (peers.size() > 2 * context.liveMembers() + SPARE_PEERS) peers.clear(); // members have moved
+        if (peers.size() > 2 * context.liveMembers() + SPARE_PEERS)
+            peers.clear(); // drops stale addresses of members that have moved
         peers.computeIfAbsent(peer, address -> new Peer());
         requestedNanos = context.nowNanos();
         requests++;
         effects.add(new Effect.Send<>(peer, new CoordinateMessage(null)));
     }
 
-    private Member locate(String name, ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
+    private Member requestCoordinateOf(String name, ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
         Member member = context.member(name);
         if (member == null || !member.isLive()) throw new IllegalArgumentException("unknown or failed member: " + name);
         if (!isSelf(member, context)) request(member.address(), context, effects);
@@ -132,9 +134,9 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
      */
     private @Nullable Coordinate coordinateFor(Member member, PendingEstimate estimate, ProtocolContext context) {
         if (isSelf(member, context)) return vivaldi.coordinate();
-        Peer known = peers.get(member.address());
-        return known != null && (known.atNanos >= estimate.sinceNanos || estimate.hasTimedOut(context))
-                ? known.coordinate
+        Peer cached = peers.get(member.address());
+        return cached != null && (cached.atNanos >= estimate.sinceNanos || estimate.hasTimedOut(context))
+                ? cached.coordinate
                 : null;
     }
 
@@ -148,8 +150,8 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
                 return true;
             }
             if (!estimate.hasTimedOut(context)) return false;
-            String silent = (first == null ? estimate.source : estimate.target).name();
-            effects.add(new Effect.Reject<>(estimate.command, "no coordinate received from " + silent));
+            String unresponsive = (first == null ? estimate.source : estimate.target).name();
+            effects.add(new Effect.Reject<>(estimate.command, "no coordinate received from " + unresponsive));
             return true;
         });
     }

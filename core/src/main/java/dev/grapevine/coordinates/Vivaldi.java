@@ -12,17 +12,17 @@ import java.util.random.RandomGenerator;
 public final class Vivaldi {
     static final double ERROR_MAX = 1.5;
     static final double HEIGHT_MIN = 1e-5;
-    private static final double CE = 0.25;
-    private static final double CC = 0.25;
-    private static final double RHO = 150;
-    private static final double ZERO = 1e-6;
-    private static final int WINDOW = 20;
+    private static final double ERROR_GAIN = 0.25; // the paper's c_e
+    private static final double POSITION_GAIN = 0.25; // the paper's c_c
+    private static final double GRAVITY_RHO = 150;
+    private static final double EPSILON = 1e-6;
+    private static final int ADJUSTMENT_WINDOW = 20;
     private static final long MAX_RTT_NANOS = 10_000_000_000L;
     private static final Coordinate ORIGIN = Coordinate.origin();
 
     private final RandomGenerator random;
     private final Map<String, LatencyFilter> latencies = new HashMap<>(); // only looked up, never iterated
-    private final double[] adjustments = new double[WINDOW];
+    private final double[] adjustments = new double[ADJUSTMENT_WINDOW];
     private Coordinate coordinate = ORIGIN;
     private int adjustmentIndex;
     private long resets;
@@ -55,19 +55,20 @@ public final class Vivaldi {
      * @return false, without a change, if {@code other} is not valid or the round trip is not in 0 to 10 s
      */
     public boolean update(String node, Coordinate other, long rttNanos) {
-        if (!acceptable(other, rttNanos)) return false;
+        if (!isValidSample(other, rttNanos)) return false;
         return update(latencies.computeIfAbsent(node, key -> new LatencyFilter()), other, rttNanos);
     }
 
     /** Updates the coordinate, for callers that keep the other node's latency filter themselves. */
     boolean update(LatencyFilter filter, Coordinate other, long rttNanos) {
-        if (!acceptable(other, rttNanos)) return false;
+        if (!isValidSample(other, rttNanos)) return false;
         double rtt = filter.add(seconds(rttNanos));
         move(other, rtt);
         adjust(other, rtt);
-        // Seen from the origin. The reference adds the heights in this order, and sums of doubles depend on the order.
+        // Applies gravity toward the origin. Serf adds the heights in this order, and floating-point sums depend on the
+        // order.
         double distance = seconds(ORIGIN.distanceNanos(coordinate));
-        force(-(distance / RHO) * (distance / RHO), ORIGIN, coordinate.error());
+        applyForce(-(distance / GRAVITY_RHO) * (distance / GRAVITY_RHO), ORIGIN, coordinate.error());
         if (!coordinate.isValid()) {
             coordinate = ORIGIN;
             resets++;
@@ -75,39 +76,41 @@ public final class Vivaldi {
         return true;
     }
 
-    private static boolean acceptable(Coordinate other, long rttNanos) {
+    private static boolean isValidSample(Coordinate other, long rttNanos) {
         return other.isValid() && rttNanos >= 0 && rttNanos <= MAX_RTT_NANOS;
     }
 
-    /** Rounds like the reference. */
+    /** Converts to seconds with the same rounding as Serf. */
     private static double seconds(long nanos) {
         return nanos / 1_000_000_000L + nanos % 1_000_000_000L / 1e9;
     }
 
     private void move(Coordinate other, double rtt) {
-        double clampedRtt = Math.max(rtt, ZERO);
+        double clampedRtt = Math.max(rtt, EPSILON);
         double distance = seconds(coordinate.distanceNanos(other));
         double relativeError = Math.abs(distance - clampedRtt) / clampedRtt;
-        double weight = coordinate.error() / Math.max(coordinate.error() + other.error(), ZERO);
-        double error = Math.min(ERROR_MAX, CE * weight * relativeError + coordinate.error() * (1 - CE * weight));
-        force(CC * weight * (clampedRtt - distance), other, error);
+        double weight = coordinate.error() / Math.max(coordinate.error() + other.error(), EPSILON);
+        double error = Math.min(
+                ERROR_MAX, ERROR_GAIN * weight * relativeError + coordinate.error() * (1 - ERROR_GAIN * weight));
+        applyForce(POSITION_GAIN * weight * (clampedRtt - distance), other, error);
     }
 
     private void adjust(Coordinate other, double rtt) {
         adjustments[adjustmentIndex] = rtt - coordinate.rawDistance(other);
-        adjustmentIndex = (adjustmentIndex + 1) % WINDOW;
+        adjustmentIndex = (adjustmentIndex + 1) % ADJUSTMENT_WINDOW;
         double sum = 0;
         for (double sample : adjustments) sum += sample;
-        coordinate = new Coordinate(coordinate.vec(), coordinate.error(), sum / (2.0 * WINDOW), coordinate.height());
+        coordinate = new Coordinate(
+                coordinate.vec(), coordinate.error(), sum / (2.0 * ADJUSTMENT_WINDOW), coordinate.height());
     }
 
     /** Moves this node away from the other one, to a coordinate with this error. */
-    private void force(double force, Coordinate other, double error) {
+    private void applyForce(double force, Coordinate other, double error) {
         double[] direction = coordinate.minus(other);
         double length = Coordinate.magnitude(direction);
         double height = coordinate.height();
-        if (length > ZERO) height = Math.max((height + other.height()) * force / length + height, HEIGHT_MIN);
-        while (length <= ZERO) {
+        if (length > EPSILON) height = Math.max((height + other.height()) * force / length + height, HEIGHT_MIN);
+        while (length <= EPSILON) {
             for (int i = 0; i < direction.length; i++) direction[i] = random.nextDouble() - 0.5;
             length = Coordinate.magnitude(direction);
         }

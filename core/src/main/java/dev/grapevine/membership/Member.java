@@ -38,8 +38,8 @@ public record Member(
      */
     public static final long MAX_INCARNATION = (1L << 40) - 1;
 
-    private static final long MAX_CLOCK = 1L << 43; // milliseconds until the year 2248
-    private static final long MAX_STEP = 1L << 20;
+    private static final long MAX_PLAUSIBLE_GENERATION = 1L << 43; // milliseconds until the year 2248
+    private static final long MAX_PLAUSIBLE_STEP = 1L << 20;
 
     public Member {
         if (!Wire.isValidUnicode(name))
@@ -133,8 +133,8 @@ public record Member(
      * so this check keeps a forged update from exhausting the range.
      */
     public boolean isPlausibleSuccessor(long generation, long incarnation) {
-        return generation <= Math.max(MAX_CLOCK, this.generation + MAX_STEP)
-                && (generation != this.generation || incarnation <= this.incarnation + MAX_STEP);
+        return generation <= Math.max(MAX_PLAUSIBLE_GENERATION, this.generation + MAX_PLAUSIBLE_STEP)
+                && (generation != this.generation || incarnation <= this.incarnation + MAX_PLAUSIBLE_STEP);
     }
 
     /** Returns a well-distributed 64-bit hash of a name, stable across JVMs. */

@@ -169,7 +169,7 @@ public record MembershipSettings(
     }
 
     /** Returns the retransmit limit of an update in a cluster of {@code members} (memberlist's formula). */
-    public int transmissions(int members) {
+    public int retransmitLimit(int members) {
         return RETRANSMIT_MULTIPLIER * Math.max(1, (int) Math.ceil(Math.log10(members + 1.0)));
     }
 
@@ -177,8 +177,8 @@ public record MembershipSettings(
      * Returns the retransmit limit while {@code queued} updates are pending. In a burst (a healed partition, a mass
      * restart) the limit drops, down to four, and anti-entropy repairs the rest.
      */
-    public int transmissions(int members, int queued) {
-        int full = transmissions(members);
+    public int retransmitLimit(int members, int queued) {
+        int full = retransmitLimit(members);
         return queued <= BURST_THRESHOLD
                 ? full
                 : Math.max(RETRANSMIT_MULTIPLIER, (int) ((long) full * BURST_THRESHOLD / queued));

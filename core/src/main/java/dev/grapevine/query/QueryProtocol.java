@@ -69,14 +69,14 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         final Set<String> acknowledged = new LinkedHashSet<>();
         final Map<String, MemberResponse> responses = new LinkedHashMap<>();
         int round;
-        Iterator<String> next;
+        Iterator<String> remainingRecipients;
 
         OutgoingQuery(long command, QueryCommand.Start start, long deadlineNanos, Set<String> recipients) {
             this.command = command;
             this.start = start;
             this.deadlineNanos = deadlineNanos;
             this.recipients = recipients;
-            next = recipients.iterator();
+            remainingRecipients = recipients.iterator();
         }
     }
 
@@ -94,11 +94,11 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
 
     private static final int MAX_RUNNING = 64;
     private static final int MAX_INCOMING = 1024;
-    private static final int BURST = 64;
-    private static final long BURST_NANOS = 5_000_000;
+    private static final int BATCH_SIZE = 64;
+    private static final long BATCH_INTERVAL_NANOS = 5_000_000;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
 
-    private final long gossipNanos;
+    private final long gossipIntervalNanos;
     private final RandomGenerator random;
     private final Timers<Timer> timers = new Timers<>();
     private final Map<Long, OutgoingQuery> running = new LinkedHashMap<>();
@@ -107,16 +107,16 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
     /**
      * Creates the protocol.
      *
-     * @param gossipNanos the gossip interval, {@code > 0}; default timeouts are multiples of it
+     * @param gossipIntervalNanos the gossip interval, {@code > 0}; default timeouts are multiples of it
      */
-    public QueryProtocol(long gossipNanos, RandomGenerator random) {
-        this.gossipNanos = gossipNanos;
+    public QueryProtocol(long gossipIntervalNanos, RandomGenerator random) {
+        this.gossipIntervalNanos = gossipIntervalNanos;
         this.random = random;
     }
 
     /** Returns the default timeout: 16 gossip intervals per power of ten of members (serf/serf.go). */
-    static long defaultTimeoutNanos(int members, long gossipNanos) {
-        return 16 * gossipNanos * (long) Math.max(1, Math.ceil(Math.log10(members + 1.0)));
+    static long defaultTimeoutNanos(int members, long gossipIntervalNanos) {
+        return 16 * gossipIntervalNanos * (long) Math.max(1, Math.ceil(Math.log10(members + 1.0)));
     }
 
     @Override
@@ -183,7 +183,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
             throw new IllegalArgumentException("too many running queries: the limit is " + MAX_RUNNING);
         long timeoutNanos = start.timeoutNanos() > 0
                 ? start.timeoutNanos()
-                : defaultTimeoutNanos(context.liveMembers(), gossipNanos);
+                : defaultTimeoutNanos(context.liveMembers(), gossipIntervalNanos);
         Set<String> recipients = new LinkedHashSet<>();
         for (Member member : context.freshSnapshot().members())
             if (member.isLive() && matches(member, start.tags())) recipients.add(member.name());
@@ -214,8 +214,8 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
                 query.start.tags(),
                 query.start.payload());
         boolean direct = query.round < DIRECT_ROUNDS;
-        for (int sent = 0; sent < BURST && query.next.hasNext(); ) {
-            String member = query.next.next();
+        for (int sent = 0; sent < BATCH_SIZE && query.remainingRecipients.hasNext(); ) {
+            String member = query.remainingRecipients.next();
             // A member that acked is reachable and only slow, so it needs no relay.
             if (query.responses.containsKey(member) || !direct && query.acknowledged.contains(member)) continue;
             sent++;
@@ -225,10 +225,10 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
                 for (Address relay : context.samplePeers(RELAYS))
                     effects.add(new Effect.Send<>(relay, new Relay(member, request)));
         }
-        if (query.next.hasNext()) {
-            timers.set(new Timer.SendRound(id), context.nowNanos() + BURST_NANOS);
+        if (query.remainingRecipients.hasNext()) {
+            timers.set(new Timer.SendRound(id), context.nowNanos() + BATCH_INTERVAL_NANOS);
         } else if (++query.round < ROUNDS) {
-            query.next = query.recipients.iterator();
+            query.remainingRecipients = query.recipients.iterator();
             timers.set(new Timer.SendRound(id), context.nowNanos() + Math.max(1, remainingNanos / (ROUNDS + 1)));
         }
     }

@@ -58,7 +58,7 @@ public final class EntryDecoder {
         int frame = segment.getInt(offset);
         int length = frame >>> 8;
         if (frame == 0 && isZero(offset)) return torn(remaining); // the file was extended but not written
-        if ((frame & 0xFF) != EntryEncoder.check(length) || length == 0) throw corrupt("length", offset);
+        if ((frame & 0xFF) != EntryEncoder.lengthCheckByte(length) || length == 0) throw corrupt("length", offset);
         if (remaining < EntryEncoder.FRAME_BYTES + length) return torn(remaining);
         int body = offset + EntryEncoder.FRAME_BYTES;
         crc.reset();
@@ -146,8 +146,7 @@ public final class EntryDecoder {
         return switch (kind) {
             case EntryEncoder.DATAGRAM -> new Input.Datagram(Wire.address(from), bytes(from));
             case EntryEncoder.STREAM_BYTES -> new Input.StreamBytes(signed(from), bytes(from));
-            case EntryEncoder.COMMANDED ->
-                new Input.CommandReceived(Wire.varint(from), values.read(from, Command.class));
+            case EntryEncoder.COMMAND -> new Input.CommandReceived(Wire.varint(from), values.read(from, Command.class));
             case EntryEncoder.WALL_CLOCK -> new Input.WallClock(signed(from));
             case EntryEncoder.TICK -> new Input.Tick();
             case EntryEncoder.OTHER_INPUT -> values.read(from, Input.class);

@@ -31,7 +31,7 @@ public final class EntryEncoder {
     static final int HEADER = 0;
     static final int DATAGRAM = 1;
     static final int STREAM_BYTES = 2;
-    static final int COMMANDED = 3;
+    static final int COMMAND = 3;
     static final int WALL_CLOCK = 4;
     static final int TICK = 5;
     static final int OTHER_INPUT = 6;
@@ -101,7 +101,7 @@ public final class EntryEncoder {
     }
 
     private void command(long id, Command command, long nowNanos) {
-        begin(COMMANDED, nowNanos);
+        begin(COMMAND, nowNanos);
         out.varint(id);
         String reason;
         try {
@@ -111,7 +111,7 @@ public final class EntryEncoder {
         } catch (UnsupportedValueException e) {
             reason = String.valueOf(e.getMessage());
         }
-        begin(COMMANDED, nowNanos);
+        begin(COMMAND, nowNanos);
         out.varint(id);
         values.write(new Unrecordable(command.getClass().getName(), reason), out);
     }
@@ -144,7 +144,8 @@ public final class EntryEncoder {
     private void writeMembershipEvent(Effect effect) {
         if (!(effect instanceof Effect.Publish(Event event)) || !(event instanceof MembershipEvent)) return;
         int before = out.position();
-        if (before > MAX_EVENT_BYTES) return; // a hundred thousand members at once; only their hashes are stored
+        if (before > MAX_EVENT_BYTES)
+            return; // reached with about 100,000 events at once; the rest are stored only as hashes
         try {
             values.write(event, out);
         } catch (UnsupportedValueException e) {
@@ -183,12 +184,12 @@ public final class EntryEncoder {
         ByteBuffer record = out.asByteBuffer();
         crc.reset();
         crc.update(record.array(), FRAME_BYTES, length);
-        record.putInt(0, length << 8 | check(length)).putInt(4, (int) crc.getValue());
+        record.putInt(0, length << 8 | lengthCheckByte(length)).putInt(4, (int) crc.getValue());
         return record;
     }
 
     /** Returns a check byte for a length, so that a corrupt length is not mistaken for the end of the file. */
-    static int check(int length) {
+    static int lengthCheckByte(int length) {
         return (length ^ length >>> 8 ^ length >>> 16 ^ 0xA5) & 0xFF;
     }
 }

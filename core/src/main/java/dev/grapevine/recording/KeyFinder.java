@@ -21,8 +21,8 @@ public interface KeyFinder {
      * @throws IllegalArgumentException if a key does not have {@link EncryptionKeys#KEY_BYTES} bytes
      */
     static KeyFinder among(List<byte[]> keys) {
-        Map<Long, byte[]> known = new LinkedHashMap<>();
-        for (byte[] key : keys) known.put(EncryptionKeys.fingerprint(key), key.clone());
-        return known::get;
+        Map<Long, byte[]> byFingerprint = new LinkedHashMap<>();
+        for (byte[] key : keys) byFingerprint.put(EncryptionKeys.fingerprint(key), key.clone());
+        return byFingerprint::get;
     }
 }

@@ -62,14 +62,14 @@ final class RangeSet {
     List<Range> missing(List<Range> ranges) {
         List<Range> missing = new ArrayList<>();
         for (Range range : ranges) {
-            Map.Entry<Long, Long> known = lastByFirst.floorEntry(range.first());
-            long next = known == null ? range.first() : Math.max(range.first(), known.getValue() + 1);
+            Map.Entry<Long, Long> existing = lastByFirst.floorEntry(range.first());
+            long next = existing == null ? range.first() : Math.max(range.first(), existing.getValue() + 1);
             while (next <= range.last()) {
-                known = lastByFirst.ceilingEntry(next);
-                long end = known == null ? range.last() : Math.min(range.last(), known.getKey() - 1);
+                existing = lastByFirst.ceilingEntry(next);
+                long end = existing == null ? range.last() : Math.min(range.last(), existing.getKey() - 1);
                 missing.add(new Range(next, end));
-                if (known == null) break;
-                next = known.getValue() + 1;
+                if (existing == null) break;
+                next = existing.getValue() + 1;
             }
         }
         return missing;

@@ -44,7 +44,7 @@ public sealed interface RumorMessage extends Encodable {
      */
     record Digest(boolean pull, boolean push, boolean complete, long low, long high, List<SourceRanges> sources)
             implements RumorMessage {
-        /** Maximum size in bytes of a digest without its lines. */
+        /** Maximum size in bytes of a digest, excluding its source entries. */
         static final int OVERHEAD_BYTES = 2 + 16 + 3;
 
         private boolean coversAllSources() {

@@ -61,14 +61,14 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             this.id = id;
         }
 
-        /** Returns the numbers of the stored rumors. */
+        /** Returns the sequence numbers of the stored rumors. */
         List<Range> storedRanges() {
             return rumors.isEmpty() ? List.of() : stored.from(rumors.firstKey());
         }
     }
 
     private record StoredRumor(Payload copy, long publishedMillis, long receivedNanos) {
-        int cost() {
+        int memoryBytes() {
             return copy.payload().length + OVERHEAD_BYTES;
         }
     }
@@ -78,14 +78,14 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private final int hotRounds;
     private final long phaseNanos;
     private final RandomGenerator random;
-    private long self; // this process's source id
+    private long localSourceId; // this process's source id
     private final LinkedHashMap<Long, Source> sources = new LinkedHashMap<>(); // least recently updated first
     private final TreeSet<StoredRumor> oldestFirst =
             new TreeSet<>(Comparator.comparingLong(StoredRumor::publishedMillis)
                     .thenComparingLong(stored -> stored.copy().source())
                     .thenComparingLong(stored -> stored.copy().sequence()));
-    private Map<Long, RangeSet> requested = new HashMap<>(); // by source; only looked up
-    private Map<Long, RangeSet> requestedBefore = new HashMap<>(); // the same for the previous interval
+    private Map<Long, RangeSet> requested = new HashMap<>(); // requested in this interval, by source; never iterated
+    private Map<Long, RangeSet> previouslyRequested = new HashMap<>(); // requested in the previous interval
     private long requestedNanos;
     private long lastSequence;
     private long storedBytes;
@@ -93,18 +93,18 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private long nextRoundNanos = Long.MAX_VALUE;
     private long budgetRound = -1;
     private long budgetBytes;
-    private long comparedNanos = Long.MIN_VALUE / 2;
+    private long lastCompareNanos = Long.MIN_VALUE / 2;
     private long deliveriesWhenCompared = -1;
     private int backoffShift;
     private long suspendedMillis;
     private long pauseMillis; // how long messages handled before resumeUntilNanos may have been queued
     private long resumeUntilNanos;
-    private long payloads;
+    private long payloadsReceived;
     private long deliveries;
 
-    // Of the current input:
+    // State of the current input.
     private long nowNanos;
-    private int members;
+    private int liveMembers;
     private int datagramBytes;
     private List<Effect<RumorMessage>> effects = List.of();
 
@@ -128,13 +128,13 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         this.hotRounds = hotRounds;
         this.phaseNanos = phaseNanos;
         this.random = random;
-        self = random.nextLong();
+        localSourceId = random.nextLong();
         if (isContinuous()) nextRoundNanos = phaseNanos;
     }
 
     /** Returns the cumulative counts. */
     public Metrics metrics() {
-        return new Metrics(payloads, deliveries);
+        return new Metrics(payloadsReceived, deliveries);
     }
 
     @Override
@@ -179,14 +179,14 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             case Input.Received(Address from, Request(List<SourceRanges> ranges)) -> {
                 for (List<Payload> part : split(payloadsFor(ranges), 4)) send(from, new Payloads(part));
             }
-            case Input.Received(Address from, Payloads(List<Payload> copies)) -> {
-                for (Payload copy : copies) onPayload(copy, from);
+            case Input.Received(Address from, Payloads(List<Payload> batch)) -> {
+                for (Payload copy : batch) onPayload(copy, from);
             }
             case Input.DigestMismatch(Address peer) -> compare(peer);
             case Input.MembershipChanged(MembershipEvent.SelfChanged changed) -> {
                 // A clone of this process could repeat sequence numbers and random values. The generation tells them
                 // apart.
-                self = Hash.join(random.nextLong(), context.self().generation());
+                localSourceId = Hash.join(random.nextLong(), context.self().generation());
                 lastSequence = 0;
             }
             case Input.MembershipChanged(MembershipEvent.Paused paused) -> onResume(paused.pauseNanos());
@@ -206,7 +206,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private void begin(ProtocolContext context, List<Effect<RumorMessage>> effects) {
         this.effects = effects;
         nowNanos = context.nowNanos();
-        members = context.liveMembers();
+        liveMembers = context.liveMembers();
         datagramBytes = context.maxDatagramBytes();
         long round = nowNanos / settings.intervalNanos();
         if (round != budgetRound) budgetBytes = MAX_ROUND_BYTES;
@@ -244,7 +244,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private long hotNanos() {
         int rounds = hotRounds > 0
                 ? hotRounds
-                : Math.max(2, (int) Math.ceil((2 * Math.log(members) + 4) / settings.fanout()));
+                : Math.max(2, (int) Math.ceil((2 * Math.log(liveMembers) + 4) / settings.fanout()));
         return rounds * settings.intervalNanos();
     }
 
@@ -264,7 +264,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         if (payload.length > MAX_BYTES)
             throw new IllegalArgumentException(
                     "rumor payload is " + payload.length + " bytes, the limit is " + MAX_BYTES + " bytes");
-        Payload copy = new Payload(self, lastSequence + 1, 0, 0, origin.name(), payload);
+        Payload copy = new Payload(localSourceId, lastSequence + 1, 0, 0, origin.name(), payload);
         if (!store(copy))
             throw new IllegalArgumentException(
                     "rumor buffer is full: " + storedBytes + " bytes are still spreading; retry in a few seconds");
@@ -274,15 +274,15 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     }
 
     private void onPayload(Payload received, Address from) {
-        payloads++;
+        payloadsReceived++;
         Source source = sources.get(received.source());
-        boolean known = source != null && source.seen.contains(received.sequence());
+        boolean seenBefore = source != null && source.seen.contains(received.sequence());
         boolean stored = source != null && source.stored.contains(received.sequence());
-        if (known ? stored || !isRequested(received) : received.source() == self) return;
+        if (seenBefore ? stored || !isRequested(received) : received.source() == localSourceId) return;
         int hops = Math.min(received.hops() + 1, RumorMessage.MAX_HOPS);
         long waited = nowNanos < resumeUntilNanos ? pauseMillis : 0;
         Payload copy = received.withAgeAndHops(received.ageMillis() + waited, hops);
-        if (copy.ageMillis() >= ttlMillis || !store(copy) || known) return;
+        if (copy.ageMillis() >= ttlMillis || !store(copy) || seenBefore) return;
         deliveries++;
         publish(copy, from);
     }
@@ -294,7 +294,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     /** Returns the parts of {@code ranges} that were not requested recently. */
     private List<Range> unrequested(long source, List<Range> ranges) {
-        for (Map<Long, RangeSet> earlier : List.of(requested, requestedBefore)) {
+        for (Map<Long, RangeSet> earlier : List.of(requested, previouslyRequested)) {
             RangeSet pending = earlier.get(source);
             if (pending != null) ranges = pending.missing(ranges);
         }
@@ -314,7 +314,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     /** Stores a rumor, evicting the oldest to make room. Returns false if those are still spreading. */
     private boolean store(Payload copy) {
         StoredRumor stored = new StoredRumor(copy, nowMillis() - copy.ageMillis(), nowNanos);
-        while (storedBytes + stored.cost() > MAX_STORED_BYTES) {
+        while (storedBytes + stored.memoryBytes() > MAX_STORED_BYTES) {
             if (nowNanos - oldestFirst.first().receivedNanos() < 2 * hotNanos()) return false;
             drop(oldestFirst.first());
         }
@@ -325,7 +325,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         source.receivedNanos = nowNanos;
         sources.putLast(source.id, source);
         oldestFirst.add(stored);
-        storedBytes += stored.cost();
+        storedBytes += stored.memoryBytes();
         digest ^= Hash.join(copy.source(), copy.sequence());
         expireSources();
         return true;
@@ -334,7 +334,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private void drop(StoredRumor stored) {
         Payload copy = stored.copy();
         oldestFirst.remove(stored);
-        storedBytes -= stored.cost();
+        storedBytes -= stored.memoryBytes();
         digest ^= Hash.join(copy.source(), copy.sequence());
         Source source = sources.get(copy.source());
         if (source == null) return;
@@ -359,8 +359,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         List<SourceRanges> ranges = new ArrayList<>();
         for (Source source : sources.sequencedValues().reversed()) {
             if (nowNanos - source.receivedNanos > withinNanos) break;
-            List<Range> known = source.storedRanges();
-            if (!known.isEmpty()) ranges.add(new SourceRanges(source.id, known));
+            List<Range> stored = source.storedRanges();
+            if (!stored.isEmpty()) ranges.add(new SourceRanges(source.id, stored));
         }
         ranges.sort(Comparator.comparingLong(SourceRanges::source));
         return ranges;
@@ -372,7 +372,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         for (Digest digest : digests(pull, push, complete, ranges)) for (Address peer : peers) send(peer, digest);
     }
 
-    /** Digests that fit one datagram each and together cover all sources. */
+    /** Returns digests that each fit in one datagram and together cover all sources. */
     private List<Digest> digests(boolean pull, boolean push, boolean complete, List<SourceRanges> ranges) {
         List<List<SourceRanges>> parts = ranges.isEmpty() ? List.of(ranges) : split(ranges, Digest.OVERHEAD_BYTES);
         List<Digest> digests = new ArrayList<>();
@@ -386,7 +386,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         return digests;
     }
 
-    /** Splits entries into parts that fit one datagram each. A larger entry stays alone. */
+    /** Splits entries into batches that each fit in one datagram. An oversized entry gets a batch of its own. */
     private <T extends Encodable> List<List<T>> split(List<T> entries, int overheadBytes) {
         List<List<T>> parts = new ArrayList<>();
         int size = 0;
@@ -405,15 +405,15 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private void offer(Address to, Digest digest) {
         Map<Long, RangeSet> remote = new HashMap<>(); // iterated, but the order has no effect
         for (SourceRanges entry : digest.sources()) {
-            RangeSet known = remote.computeIfAbsent(entry.source(), source -> new RangeSet());
-            for (Range range : entry.ranges()) known.add(range);
+            RangeSet remoteRanges = remote.computeIfAbsent(entry.source(), source -> new RangeSet());
+            for (Range range : entry.ranges()) remoteRanges.add(range);
         }
         Map<Long, SourceRanges> offered = new TreeMap<>();
         List<SourceRanges> local = recentRanges(digest.complete() ? Long.MAX_VALUE : hotNanos());
         for (SourceRanges entry : local) if (!remote.containsKey(entry.source())) offered.put(entry.source(), entry);
-        remote.forEach((id, known) -> {
+        remote.forEach((id, remoteRanges) -> {
             Source source = sources.get(id);
-            List<Range> missing = source == null ? List.of() : known.missing(source.storedRanges());
+            List<Range> missing = source == null ? List.of() : remoteRanges.missing(source.storedRanges());
             if (!missing.isEmpty()) offered.put(id, new SourceRanges(id, missing));
         });
         offered.keySet().removeIf(source -> source < digest.low() || source > digest.high());
@@ -425,18 +425,18 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         long sinceNanos = nowNanos - requestedNanos;
         if (sinceNanos
                 >= settings.intervalNanos()) { // missing rumors may be requested again after one to two intervals
-            requestedBefore = sinceNanos < 2 * settings.intervalNanos() ? requested : new HashMap<>();
+            previouslyRequested = sinceNanos < 2 * settings.intervalNanos() ? requested : new HashMap<>();
             requested = new HashMap<>();
             requestedNanos = nowNanos;
         }
         List<SourceRanges> wanted = new ArrayList<>();
         boolean canRefetch = storedBytes < MAX_STORED_BYTES / 2; // there is room for rumors that expired here too early
         for (SourceRanges entry : offered) {
-            Source known = sources.get(entry.source());
-            if (entry.source() == self
-                    && (known == null || !known.seen.missing(entry.ranges()).isEmpty())) continue;
+            Source local = sources.get(entry.source());
+            if (entry.source() == localSourceId
+                    && (local == null || !local.seen.missing(entry.ranges()).isEmpty())) continue;
             List<Range> missing = entry.ranges();
-            if (known != null) missing = (canRefetch ? known.stored : known.seen).missing(missing);
+            if (local != null) missing = (canRefetch ? local.stored : local.seen).missing(missing);
             missing = unrequested(entry.source(), missing);
             if (missing.isEmpty()) continue;
             RangeSet pending = requested.computeIfAbsent(entry.source(), source -> new RangeSet());
@@ -446,9 +446,11 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         for (List<SourceRanges> part : split(wanted, Digest.OVERHEAD_BYTES)) send(from, new Request(part));
     }
 
-    /** Returns the requested rumors. A peer may request any number, so the list is cut just past the byte budget. */
+    /**
+     * Returns the requested rumors. A peer may request any number, so the list is truncated just past the byte budget.
+     */
     private List<Payload> payloadsFor(List<SourceRanges> wanted) {
-        List<Payload> copies = new ArrayList<>();
+        List<Payload> batch = new ArrayList<>();
         long bytes = 0;
         for (SourceRanges entry : wanted) {
             Source source = sources.get(entry.source());
@@ -456,13 +458,13 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             for (Range range : entry.ranges())
                 for (StoredRumor stored :
                         source.rumors.subMap(range.first(), range.last() + 1).values()) {
-                    if (bytes >= budgetBytes + datagramBytes) return copies;
-                    copies.add(stored.copy.withAgeAndHops(
+                    if (bytes >= budgetBytes + datagramBytes) return batch;
+                    batch.add(stored.copy.withAgeAndHops(
                             Math.max(0, nowMillis() - stored.publishedMillis), stored.copy.hops()));
-                    bytes += copies.getLast().sizeBytes();
+                    bytes += batch.getLast().sizeBytes();
                 }
         }
-        return copies;
+        return batch;
     }
 
     // Sends a message, or drops it if the round's byte budget is spent. The peer then retries later or elsewhere, so
@@ -480,10 +482,10 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         long waitNanos = settings.intervalNanos() << (foundNothing ? backoffShift : 0);
         // While a rumor spreads, digests differ for that reason alone.
         if (isSpreading()) waitNanos = Math.max(waitNanos, hotNanos());
-        if (nowNanos - comparedNanos < waitNanos) return;
+        if (nowNanos - lastCompareNanos < waitNanos) return;
         backoffShift = foundNothing ? Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT) : 0;
         deliveriesWhenCompared = deliveries;
-        comparedNanos = nowNanos;
+        lastCompareNanos = nowNanos;
         exchange(List.of(peer), recentRanges(Long.MAX_VALUE), true);
     }
 }

@@ -51,7 +51,7 @@ public final class ContentTransfer {
         long rttNanos(Address peer);
     }
 
-    private static final int WINDOW = 16; // maximum chunks in flight per download
+    private static final int MAX_WINDOW_CHUNKS = 16; // maximum chunks in flight per download
     private static final int MAX_FETCHES = 1_000;
     private static final int MAX_UPLOADS = 1_000;
     private static final int MAX_ABSENT = 16;
@@ -116,7 +116,7 @@ public final class ContentTransfer {
             fetches.put(id, fetch);
         }
         fetch.add(holder);
-        if (fetch.holder == null) next(fetch);
+        if (fetch.holder == null) tryNextHolder(fetch);
         return true;
     }
 
@@ -139,7 +139,7 @@ public final class ContentTransfer {
         for (Fetch fetch : List.copyOf(fetches.values())) {
             fetch.holders.remove(peer);
             fetch.timedOut.remove(peer);
-            if (peer.equals(fetch.holder)) next(fetch);
+            if (peer.equals(fetch.holder)) tryNextHolder(fetch);
         }
     }
 
@@ -157,12 +157,12 @@ public final class ContentTransfer {
                 penalize(timedOut);
                 fetch.timedOut.add(timedOut);
             }
-            next(fetch);
+            tryNextHolder(fetch);
         }
     }
 
     /** Switches to the next holder, if there is one and the budget allows it. */
-    private void next(Fetch fetch) {
+    private void tryNextHolder(Fetch fetch) {
         fetch.holder = null;
         timers.cancel(fetch.id);
         if (fetch.holders.isEmpty()) {
@@ -170,7 +170,7 @@ public final class ContentTransfer {
             return;
         }
         if (!fetch.running) {
-            if (runningBytes + fetch.id.sizeBytes() > maxBytes) return; // until another one ends
+            if (runningBytes + fetch.id.sizeBytes() > maxBytes) return; // queued until another download ends
             fetch.running = true;
             runningBytes += fetch.id.sizeBytes();
         }
@@ -181,8 +181,8 @@ public final class ContentTransfer {
     }
 
     private void onNoHolder(Fetch fetch) {
-        timers.set(fetch.id, nowNanos + (timeoutNanos << Math.min(fetch.rounds++, 4)));
-        effects.add(new Effect.Stalled(fetch.id, fetch.lacking.size()));
+        timers.set(fetch.id, nowNanos + (timeoutNanos << Math.min(fetch.failedRounds++, 4)));
+        effects.add(new Effect.Stalled(fetch.id, fetch.peersWithout.size()));
         for (Fetch other : fetches.values()) {
             if (other.running || other.holders.isEmpty()) continue;
             // Another download is waiting for the budget. Requeue this one.
@@ -202,15 +202,16 @@ public final class ContentTransfer {
         fetch.running = false;
         runningBytes -= fetch.id.sizeBytes();
         for (Fetch other : List.copyOf(fetches.values()))
-            if (!other.running && other != fetch && !other.holders.isEmpty()) next(other);
+            if (!other.running && other != fetch && !other.holders.isEmpty()) tryNextHolder(other);
     }
 
     private void request(Fetch fetch, Address holder) {
         timers.set(fetch.id, nowNanos + timeoutNanos);
         int available = fetch.window - fetch.outstanding();
         int first = fetch.requested.nextClearBit(0);
-        if (available <= 0 || available < fetch.window / 2 && fetch.window == WINDOW || first >= fetch.id.chunks())
-            return;
+        if (available <= 0
+                || available < fetch.window / 2 && fetch.window == MAX_WINDOW_CHUNKS
+                || first >= fetch.id.chunks()) return;
         int next = fetch.requested.nextSetBit(first);
         int end = Math.min(first + available, next < 0 ? fetch.id.chunks() : next);
         fetch.requested.set(first, end);
@@ -264,19 +265,19 @@ public final class ContentTransfer {
             case Chunk chunk -> onChunk(fetch, from, chunk);
             case Absent(ContentId id) -> {
                 if (fetch == null || !from.equals(fetch.holder)) return;
-                if (fetch.lacking.size() < MAX_ABSENT) fetch.lacking.add(from);
-                next(fetch);
+                if (fetch.peersWithout.size() < MAX_ABSENT) fetch.peersWithout.add(from);
+                tryNextHolder(fetch);
             }
         }
     }
 
     private void onCorruptData(Fetch fetch, Address from) {
         penalize(from);
-        if (from.equals(fetch.holder)) next(fetch);
+        if (from.equals(fetch.holder)) tryNextHolder(fetch);
     }
 
     private void onChunk(@Nullable Fetch fetch, Address from, Chunk chunk) {
-        // A late chunk from an earlier holder is welcome if its hash is right.
+        // A late chunk from an earlier holder is accepted if its hash matches.
         if (fetch == null || fetch.needsHashes() || !fetch.running || fetch.received.get(chunk.index())) return;
         if (!fetch.accept(chunk.index(), chunk.bytes())) {
             onCorruptData(fetch, from);
@@ -288,7 +289,7 @@ public final class ContentTransfer {
             effects.add(new Effect.Arrived(content, from));
             end(fetch);
         } else if (from.equals(fetch.holder)) {
-            fetch.window = Math.min(WINDOW, 2 * fetch.window);
+            fetch.window = Math.min(MAX_WINDOW_CHUNKS, 2 * fetch.window);
             request(fetch, betterHolder(fetch, from));
         }
     }
@@ -330,7 +331,7 @@ public final class ContentTransfer {
                 if (upload == null) continue;
                 sent += sendChunk(key, upload);
                 if (!upload.chunks.isEmpty() && upload.untilNanos >= nowNanos)
-                    uploads.put(key, upload); // after all others
+                    uploads.put(key, upload); // moves it to the end of the queue
             }
         }
         return sent;
@@ -359,7 +360,7 @@ public final class ContentTransfer {
     /** Returns whether this content is being downloaded or uploaded. */
     public boolean isActive(ContentId id) {
         Fetch fetch = fetches.get(id);
-        if (fetch != null && fetch.running && fetch.rounds == 0 && !fetch.received.isEmpty()) return true;
+        if (fetch != null && fetch.running && fetch.failedRounds == 0 && !fetch.received.isEmpty()) return true;
         for (UploadKey key : uploads.keySet()) if (key.id().equals(id)) return true;
         return false;
     }

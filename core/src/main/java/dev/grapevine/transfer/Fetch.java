@@ -14,20 +14,20 @@ final class Fetch {
     private static final int MAX_HOLDERS = 16;
 
     final ContentId id;
-    final List<Address> holders = new ArrayList<>(2); // to ask next
+    final List<Address> holders = new ArrayList<>(2); // peers to try next
     final List<Address> timedOut = new ArrayList<>(2); // retried if no other holder is left
-    final Set<Address> lacking = new LinkedHashSet<>(); // replied that they lack it
-    final BitSet received = new BitSet(); // chunks
+    final Set<Address> peersWithout = new LinkedHashSet<>(); // peers that replied that they do not have the content
+    final BitSet received = new BitSet(); // indexes of the received chunks
     final BitSet requested = new BitSet(); // chunks received, or requested from the current holder
 
     @Nullable
-    Address holder; // the current holder
+    Address holder; // the peer that is being downloaded from
 
     byte @Nullable [] hashes;
     private byte[] bytes = {}; // allocated after the first valid chunk
     boolean running; // counts against the budget
     int window; // maximum chunks in flight; slow start per holder
-    int rounds; // passes through all holders without a single chunk
+    int failedRounds; // consecutive passes over all holders without receiving a chunk
 
     Fetch(ContentId id) {
         this.id = id;
@@ -60,17 +60,17 @@ final class Fetch {
     boolean accept(int index, byte[] chunk) {
         byte[] hash = ContentId.sha256(chunk, 0, chunk.length);
         byte[] expected = hashes;
-        int at = ContentId.HASH_BYTES * index;
+        int offset = ContentId.HASH_BYTES * index;
         boolean valid = expected == null
                 ? id.chunks() == 1 && ContentId.of(id.sizeBytes(), hash).equals(id)
-                : Arrays.equals(hash, 0, hash.length, expected, at, at + hash.length);
+                : Arrays.equals(hash, 0, hash.length, expected, offset, offset + hash.length);
         if (!valid) return false;
         if (expected == null) hashes = hash;
         if (bytes.length == 0) bytes = new byte[id.sizeBytes()];
         System.arraycopy(chunk, 0, bytes, index * ContentId.CHUNK_BYTES, chunk.length);
         received.set(index);
         requested.set(index);
-        rounds = 0;
+        failedRounds = 0;
         return true;
     }
 

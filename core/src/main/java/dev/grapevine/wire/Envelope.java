@@ -55,9 +55,9 @@ public final class Envelope {
     private static final int VERSION = 0x10;
     private static final int ENCRYPTED_FLAG = 8;
     private static final int HANDSHAKE_FLAG = 4;
-    private static final int CHECKSUM_AT = 3;
-    private static final int SALT_AT = 4;
-    private static final int COUNTER_AT = 10;
+    private static final int CHECKSUM_OFFSET = 3;
+    private static final int SALT_OFFSET = 4;
+    private static final int COUNTER_OFFSET = 10;
     private static final int ENCRYPTED_HEADER_BYTES = 22;
     private static final int HELLO_HEADER_BYTES = 3;
     private static final int NONCE_BYTES = 12;
@@ -81,7 +81,7 @@ public final class Envelope {
     private ByteBuffer decryptedView = ByteBuffer.wrap(decrypted);
     private ByteBuffer plaintextView = ByteBuffer.wrap(decrypted); // wraps the last packet's array, which drivers reuse
     private long salt;
-    private int salts;
+    private int saltCount;
     private int counter;
 
     /**
@@ -143,7 +143,7 @@ public final class Envelope {
      * window.
      */
     public void renewSalt(long entropy) {
-        salt = secret.derive(Purpose.SALT, ++salts, entropy, 0) >>> 16;
+        salt = secret.derive(Purpose.SALT, ++saltCount, entropy, 0) >>> 16;
         counter = 0;
     }
 
@@ -178,7 +178,7 @@ public final class Envelope {
         int first = VERSION | binding.ordinal() | (hasHandshake ? HANDSHAKE_FLAG : 0);
         packet.put(start, (byte) (ring == null ? first : first | ENCRYPTED_FLAG))
                 .putShort(start + 1, clusterTag);
-        if (ring == null) packet.putInt(start + CHECKSUM_AT, checksum(packet, start, packet.position()));
+        if (ring == null) packet.putInt(start + CHECKSUM_OFFSET, checksum(packet, start, packet.position()));
         else encrypt(packet, start, ring.keyFor(keyId), boundTo);
     }
 
@@ -189,15 +189,15 @@ public final class Envelope {
         }
         byte[] bytes = packet.array();
         int body = start + ENCRYPTED_HEADER_BYTES;
-        int at = packet.arrayOffset() + body;
+        int offset = packet.arrayOffset() + body;
         int length = packet.position() - body;
-        long content = Hash.of(contentSeed, bytes, at, length);
-        packet.put(start + 3, (byte) key.id()).putShort(start + SALT_AT, (short) (salt >>> 32));
-        packet.putInt(start + SALT_AT + 2, (int) salt).putInt(start + COUNTER_AT, counter);
-        packet.putLong(start + COUNTER_AT + 4, secret.derive(Purpose.NONCE, counter, boundTo, content));
+        long content = Hash.of(contentSeed, bytes, offset, length);
+        packet.put(start + 3, (byte) key.id()).putShort(start + SALT_OFFSET, (short) (salt >>> 32));
+        packet.putInt(start + SALT_OFFSET + 2, (int) salt).putInt(start + COUNTER_OFFSET, counter);
+        packet.putLong(start + COUNTER_OFFSET + 4, secret.derive(Purpose.NONCE, counter, boundTo, content));
         try {
             Cipher gcm = cipher(Cipher.ENCRYPT_MODE, key, packet, start, boundTo);
-            packet.position(body + gcm.doFinal(bytes, at, length, bytes, at));
+            packet.position(body + gcm.doFinal(bytes, offset, length, bytes, offset));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("encryption failed", e);
         }
@@ -233,19 +233,19 @@ public final class Envelope {
         return (packet.get(packet.position()) & 3) == binding.ordinal();
     }
 
-    /** Returns whether the body begins with an {@link Handshake}. */
+    /** Returns whether the body begins with a {@link Handshake}. */
     public boolean hasHandshake(ByteBuffer packet) {
         return (packet.get(packet.position()) & HANDSHAKE_FLAG) != 0;
     }
 
     /** Returns the sender's salt in an encrypted packet. */
     public long salt(ByteBuffer packet) {
-        return packet.getLong(packet.position() + SALT_AT) >>> 16;
+        return packet.getLong(packet.position() + SALT_OFFSET) >>> 16;
     }
 
     /** Returns an encrypted packet's counter within its salt: unsigned, never 0. */
     public int counter(ByteBuffer packet) {
-        return packet.getInt(packet.position() + COUNTER_AT);
+        return packet.getInt(packet.position() + COUNTER_OFFSET);
     }
 
     /** Returns the id of the key that encrypted a packet. */
@@ -255,7 +255,7 @@ public final class Envelope {
 
     /** Returns a 64-bit id of the encrypted packet at {@code start}. */
     public long packetId(ByteBuffer packet, int start) {
-        return Hash.join(packet.getLong(start + SALT_AT), packet.getLong(start + COUNTER_AT + 2));
+        return Hash.join(packet.getLong(start + SALT_OFFSET), packet.getLong(start + COUNTER_OFFSET + 2));
     }
 
     /** Returns the body of a plaintext or unbound packet. */
@@ -277,12 +277,12 @@ public final class Envelope {
 
     private ByteBuffer plaintextBody(ByteBuffer packet) {
         int start = packet.position();
-        if (packet.getInt(start + CHECKSUM_AT) != checksum(packet, start, packet.limit()))
-            throw new MalformedPacketException(Reason.BAD_CHECKSUM, start + CHECKSUM_AT);
+        if (packet.getInt(start + CHECKSUM_OFFSET) != checksum(packet, start, packet.limit()))
+            throw new MalformedPacketException(Reason.BAD_CHECKSUM, start + CHECKSUM_OFFSET);
         if (!packet.hasArray())
             return packet.slice(start + PLAINTEXT_OVERHEAD_BYTES, packet.remaining() - PLAINTEXT_OVERHEAD_BYTES);
-        int at = packet.arrayOffset() + start;
-        return viewOf(packet.array()).limit(at + packet.remaining()).position(at + PLAINTEXT_OVERHEAD_BYTES);
+        int offset = packet.arrayOffset() + start;
+        return viewOf(packet.array()).limit(offset + packet.remaining()).position(offset + PLAINTEXT_OVERHEAD_BYTES);
     }
 
     @SuppressWarnings("ReferenceEquality") // the identity of the array matters, not its contents
@@ -295,13 +295,13 @@ public final class Envelope {
         crc.reset();
         crc.update(clusterHash, 4, 4);
         if (packet.hasArray()) {
-            crc.update(packet.array(), packet.arrayOffset() + start, CHECKSUM_AT);
+            crc.update(packet.array(), packet.arrayOffset() + start, CHECKSUM_OFFSET);
             crc.update(
                     packet.array(),
                     packet.arrayOffset() + start + PLAINTEXT_OVERHEAD_BYTES,
                     end - start - PLAINTEXT_OVERHEAD_BYTES);
         } else {
-            crc.update(packet.slice(start, CHECKSUM_AT));
+            crc.update(packet.slice(start, CHECKSUM_OFFSET));
             crc.update(packet.slice(start + PLAINTEXT_OVERHEAD_BYTES, end - start - PLAINTEXT_OVERHEAD_BYTES));
         }
         return (int) crc.getValue();
@@ -311,14 +311,14 @@ public final class Envelope {
         int start = packet.position();
         int id = keyId(packet);
         int length = packet.remaining() - ENCRYPTED_HEADER_BYTES;
-        boolean known = false;
+        boolean hasKeyWithId = false;
         for (EncryptionKeys.Key key : ring.keys()) {
             if (key.id() != id) continue;
-            known = true;
+            hasKeyWithId = true;
             if (decrypt(packet, start, length, key, boundTo))
                 return decryptedView.limit(length - TAG_BYTES).position(0);
         }
-        throw new MalformedPacketException(known ? Reason.DECRYPTION_FAILED : Reason.UNKNOWN_KEY, start + 3);
+        throw new MalformedPacketException(hasKeyWithId ? Reason.DECRYPTION_FAILED : Reason.UNKNOWN_KEY, start + 3);
     }
 
     private boolean decrypt(ByteBuffer packet, int start, int length, EncryptionKeys.Key key, long boundTo) {
@@ -361,7 +361,7 @@ public final class Envelope {
         return Wire.i64(hello.position(hello.position() + HELLO_HEADER_BYTES));
     }
 
-    // ---- both
+    // ---- sending and receiving
 
     // Initializes the cipher. The JDK allocates an engine per packet, the only allocation on this path
     // (docs/performance.md).
@@ -369,8 +369,8 @@ public final class Envelope {
             throws GeneralSecurityException {
         Cipher gcm = cipher;
         if (gcm == null) cipher = gcm = Cipher.getInstance("AES/GCM/NoPadding");
-        packet.get(start + COUNTER_AT, nonce);
-        long salt = packet.getLong(start + SALT_AT) >>> 16;
+        packet.get(start + COUNTER_OFFSET, nonce);
+        long salt = packet.getLong(start + SALT_OFFSET) >>> 16;
         gcm.init(mode, keyOf(key, salt), new GCMParameterSpec(TAG_BYTES * 8, nonce));
         gcm.updateAAD(clusterHash);
         packet.get(start, header, 0, ENCRYPTED_HEADER_BYTES);

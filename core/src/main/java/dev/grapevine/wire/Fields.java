@@ -103,7 +103,7 @@ public abstract sealed class Fields {
         while (internedIndexes != null && internedIndexes.size() > internedCount) internedIndexes.pollLastEntry();
     }
 
-    /** Returns the output buffer, grown if necessary and possible to hold {@code more} bytes. */
+    /** Returns the output buffer, grown to hold {@code neededBytes} more if this is a growing writer. */
     ByteBuffer out(int neededBytes) {
         throw new IllegalStateException("not a writer");
     }

@@ -19,21 +19,21 @@ public final class ReplayWindow {
 
     private static final class Sender {
         final long[] arrived = new long[WORDS]; // bit b is counter b modulo WIDTH
-        int newest;
-        int checkpoint; // newest at the last checkpoint
-        int floor; // newest at the checkpoint before; counters up to here are rejected
+        int highest;
+        int checkpoint; // highest counter at the last checkpoint
+        int floor; // highest counter at the checkpoint before that; counters up to this one are rejected
         long freshNanos; // when the sender last proved liveness
 
         Sender(int counter, long nowNanos) {
-            newest = counter;
+            highest = counter;
             freshNanos = nowNanos;
         }
 
         void advance(int counter) {
-            int steps = counter - newest;
+            int steps = counter - highest;
             if (steps < 0 || steps >= WIDTH) Arrays.fill(arrived, 0);
-            else for (int c = newest + 1; c != counter + 1; c++) arrived[c >>> 6 & WORDS - 1] &= ~(1L << c);
-            newest = counter;
+            else for (int c = highest + 1; c != counter + 1; c++) arrived[c >>> 6 & WORDS - 1] &= ~(1L << c);
+            highest = counter;
         }
     }
 
@@ -51,8 +51,8 @@ public final class ReplayWindow {
         if (nowNanos - checkpointNanos >= CHECKPOINT_NANOS) checkpoint(nowNanos);
         Sender sender = senders.get(salt);
         if (sender == null) senders.put(salt, sender = new Sender(counter, nowNanos));
-        else if (Integer.compareUnsigned(counter, sender.newest) > 0) sender.advance(counter);
-        else if (Integer.compareUnsigned(sender.newest - counter, WIDTH) >= 0) return false;
+        else if (Integer.compareUnsigned(counter, sender.highest) > 0) sender.advance(counter);
+        else if (Integer.compareUnsigned(sender.highest - counter, WIDTH) >= 0) return false;
         if (Integer.compareUnsigned(counter, sender.floor) <= 0) return false;
         int word = counter >>> 6 & WORDS - 1;
         long bit = 1L << counter;
@@ -63,8 +63,8 @@ public final class ReplayWindow {
 
     private void checkpoint(long nowNanos) {
         for (Sender sender : senders.values()) {
-            sender.floor = nowNanos - checkpointNanos >= 2 * CHECKPOINT_NANOS ? sender.newest : sender.checkpoint;
-            sender.checkpoint = sender.newest;
+            sender.floor = nowNanos - checkpointNanos >= 2 * CHECKPOINT_NANOS ? sender.highest : sender.checkpoint;
+            sender.checkpoint = sender.highest;
         }
         checkpointNanos = nowNanos;
     }

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * seed.
  *
  * <p>Membership is accurate but delayed: each node learns of a change within {@link #detectionDelay}, and a node behind
- * a partition counts as failed. Nodes {@link #probe} each other and compare digests, like real nodes.
+ * a partition counts as failed. Nodes {@link #probeInterval} each other and compare digests, like real nodes.
  *
  * @param <P> the protocol
  */
@@ -263,7 +263,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     /** Sets the probe interval; one second by default. 0 disables probing. */
-    public void probe(long nanos) {
+    public void probeInterval(long nanos) {
         probeIntervalNanos = nanos;
     }
 
@@ -500,7 +500,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
             case Action.Probe() -> {
                 if (!sameGeneration || probeIntervalNanos == 0) return;
                 schedule(nowNanos + probeIntervalNanos, node, new Action.Probe());
-                probe(node);
+                runProbe(node);
             }
             case Action.MembershipUpdate() -> updateMembership(node);
             case Action.StreamFailure(int peer) -> {
@@ -513,7 +513,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         }
     }
 
-    private void probe(Node node) {
+    private void runProbe(Node node) {
         List<Address> sampled = node.samplePeers(1);
         if (sampled.isEmpty()) return;
         Node peer = nodes.get(index(sampled.getFirst()));

@@ -34,7 +34,7 @@ class QueryProtocolTest {
 
         Cluster(int size) {
             net.delay(MS, MS);
-            net.probe(0);
+            net.probeInterval(0);
             net.observe(new ProtocolNet.Observer<>() {
                 @Override
                 public void sent(int from, int to, QueryMessage message, int sizeBytes) {

@@ -350,7 +350,8 @@ class EntryCodecTest {
             ByteBuffer segment = ByteBuffer.allocate(16 + body.length).putLong(EntryEncoder.MAGIC);
             java.util.zip.CRC32C crc = new java.util.zip.CRC32C();
             crc.update(body);
-            segment.putInt(body.length << 8 | EntryEncoder.check(body.length)).putInt((int) crc.getValue());
+            segment.putInt(body.length << 8 | EntryEncoder.lengthCheckByte(body.length))
+                    .putInt((int) crc.getValue());
             segment.put(body).flip();
             try {
                 new EntryDecoder(segment, "it", fingerprint -> new byte[32]).next();

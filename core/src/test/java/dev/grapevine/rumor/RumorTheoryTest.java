@@ -35,7 +35,7 @@ class RumorTheoryTest {
                         settings, RumorNet.DAY, random, synchronous ? PERIOD - 1 : random.nextLong(PERIOD), 1000),
                 seed);
         net.net.delay(0, 0);
-        net.net.probe(0);
+        net.net.probeInterval(0);
         return net;
     }
 
