@@ -165,7 +165,7 @@ final class LocalHealth {
         return selfPreserving;
     }
 
-    /** Starts self-preservation if the {@code recent} suspicions within its window exceed the threshold. */
+    /** Starts self-preservation if the {@code recentSuspicions} within its window exceed the threshold. */
     void onSuspicionStarted(int recentSuspicions) {
         int live = context.table.live();
         double fraction = recentSuspicions / (double) Math.max(1, live);
