@@ -45,7 +45,8 @@
     <test.groups/>
     <test.excludedGroups>long</test.excludedGroups>
     <jazzer.hooks>false</jazzer.hooks> <!-- only fuzzing needs them, and they slow down every later test in the JVM -->
-    <jacoco.agent/> <!-- set by JaCoCo, unless -Djacoco.skip -->
+    <jacoco.skip>true</jacoco.skip> <!-- see the profile "coverage" -->
+    <jacoco.agent/> <!-- set by JaCoCo -->
     <test.argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=${test.tier} ${test.options} @{jacoco.agent}</test.argLine>
     <jspecify.version>1.0.0</jspecify.version>
     <slf4j.version>2.0.17</slf4j.version>
@@ -296,7 +297,12 @@
       <!-- With JAZZER_FUZZ=1, a @FuzzTest searches for new inputs instead of replaying its corpus: docs/testing.md -->
       <id>fuzz</id>
       <activation><property><name>env.JAZZER_FUZZ</name></property></activation>
-      <properties><jazzer.hooks>true</jazzer.hooks><jacoco.skip>true</jacoco.skip></properties>
+      <properties><jazzer.hooks>true</jazzer.hooks></properties>
+    </profile>
+    <profile>
+      <!-- ./verify turns this on. It is off otherwise because instrumentation slows the simulations down. -->
+      <id>coverage</id>
+      <properties><jacoco.skip>false</jacoco.skip></properties>
     </profile>
     <profile>
       <!-- Large seed counts, and new random seeds in each run. A failing test names its seed. -->
