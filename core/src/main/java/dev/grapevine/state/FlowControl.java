@@ -25,8 +25,8 @@ final class FlowControl {
     private int consecutiveOverflows;
     private int consecutiveFits;
     private boolean isOverflowing; // no exchange has fit and no interval was idle since the last decrease
-    private int congestionCountdown; // exchanges within budget, or idle intervals, left before the rate may exceed the
-    // demand
+    // Exchanges within budget, or idle intervals, left before the rate may exceed the demand.
+    private int congestionCountdown;
 
     /**
      * Creates the limiter.

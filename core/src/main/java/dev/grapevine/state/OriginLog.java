@@ -25,11 +25,8 @@ final class OriginLog {
     private final TreeMap<Long, StateKey> slots = new TreeMap<>();
     private final List<Map.Entry<StateKey, Entry>> restored = new ArrayList<>(); // loaded from disk; indexed lazily
     // Allocated lazily, because most logs never need these two maps.
-    private NavigableMap<StateKey, Long> heldKeys =
-            Collections
-                    .emptyNavigableMap(); // keys waiting for a large value, each with the value of complete when it
-                                          // began to
-    // wait
+    // Keys waiting for a large value, each with the value of "complete" when it began to wait.
+    private NavigableMap<StateKey, Long> heldKeys = Collections.emptyNavigableMap();
     private NavigableMap<Long, Long> bufferedRanges =
             Collections.emptyNavigableMap(); // ranges that arrived out of order
     private long outOfOrderHash; // XOR of the hashes of the slots above maxVersion

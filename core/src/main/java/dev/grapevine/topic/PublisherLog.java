@@ -99,8 +99,8 @@ final class PublisherLog {
     final TreeMap<Long, Retained> retained = new TreeMap<>();
     final TreeSet<Long> outOfOrder = new TreeSet<>(); // sequence numbers seen beyond the first gap
     private final ArrayList<Link> links = new ArrayList<>(0); // few, so a search is faster than a map
-    long contiguousUpTo; // every message up to this sequence number was seen or skipped; 0 until the oldest retained
-    // message is known
+    // Every message up to this sequence number was seen or skipped; 0 until the oldest retained message is known.
+    long contiguousUpTo;
     private long watermark; // cached result of watermarkAt
     int evictedEarly; // messages evicted out of arrival order
     long highestSequence;
