@@ -241,6 +241,6 @@ class ClusterReplayIT {
                 .anyMatch(line -> line.contains("words.gvr is not a recording"));
         assertThatThrownBy(() -> ClusterReplay.of(Files.createDirectory(directory.resolve("empty")), KeyFinder.NONE))
                 .isInstanceOf(RecordingException.class)
-                .hasMessageContaining("holds no recording");
+                .hasMessageContaining("contains no recording");
     }
 }
