@@ -1,13 +1,40 @@
 package dev.grapevine;
 
+import java.util.Collection;
+import java.util.List;
+
 /**
- * Thrown when a blocking wait for the cluster times out or is interrupted. The message describes the state at that
- * time.
+ * A wait for the cluster timed out or was interrupted. The message describes the state at that time. What was waited
+ * for is not undone and may still happen.
  */
 public final class ClusterTimeoutException extends RuntimeException {
-    private static final long serialVersionUID = 1;
+    private static final long serialVersionUID = 2;
+    private static final int MAX_NAMES_IN_MESSAGE = 20;
+
+    private final String[] missing;
 
     ClusterTimeoutException(String message) {
-        super(message);
+        this(message, List.of());
+    }
+
+    /** Appends the names in {@code missing}, if any, to {@code message}. */
+    ClusterTimeoutException(String message, Collection<String> missing) {
+        super(message + describe(missing.stream().distinct().sorted().toList()));
+        this.missing = missing.stream().distinct().sorted().toArray(String[]::new);
+    }
+
+    /**
+     * The names of the members that the wait lacked, sorted. Empty if they cannot be named, as in a wait for members
+     * that have never joined.
+     */
+    public List<String> missing() {
+        return List.of(missing);
+    }
+
+    private static String describe(List<String> names) {
+        if (names.isEmpty()) return "";
+        int shown = Math.min(names.size(), MAX_NAMES_IN_MESSAGE);
+        return "; missing: " + String.join(", ", names.subList(0, shown))
+                + (shown < names.size() ? " and " + (names.size() - shown) + " more" : "");
     }
 }
