@@ -138,9 +138,11 @@ public final class Grapevine implements AutoCloseable {
         return new Builder(name);
     }
 
-    void setPendingSeeds(List<String> seeds) {
+    void setPendingSeeds(List<String> seeds, Duration coldStartTimeout) {
         synchronized (listeners) {
             this.pendingSeeds = List.copyOf(seeds);
+            if (!seeds.isEmpty())
+                driver.command(new MemberCommand.ExpectSeeds(TimeUnit.NANOSECONDS.convert(coldStartTimeout)));
         }
     }
 
@@ -647,6 +649,16 @@ public final class Grapevine implements AutoCloseable {
         public Builder seeds(String... seeds) {
             for (String seed : seeds)
                 config.seeds.addAll(SeedParser.parse(Objects.requireNonNull(seed, "seeds must not contain null")));
+            return this;
+        }
+
+        /**
+         * Sets how long the {@link #seeds} may stay silent before this node assumes that no cluster is running yet and
+         * becomes ready without them; the default is 20 s. A node cannot tell that from a partition, so choose a long
+         * timeout if starting empty is worse than starting late. Seeds that are this node itself are not waited for.
+         */
+        public Builder coldStartTimeout(Duration timeout) {
+            config.coldStartTimeout = positive("coldStartTimeout", timeout);
             return this;
         }
 

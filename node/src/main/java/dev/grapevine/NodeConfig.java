@@ -6,6 +6,7 @@ import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.wire.EncryptionKeys;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,6 +34,7 @@ final class NodeConfig {
     @Nullable
     Duration reapFailedAfter;
 
+    Duration coldStartTimeout = Duration.ofNanos(MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS);
     boolean partialView;
     boolean inspectable = true;
     Address bind = Address.loopback(0);

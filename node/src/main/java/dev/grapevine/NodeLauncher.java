@@ -145,7 +145,7 @@ final class NodeLauncher {
                         node::isClosed,
                         addresses -> running.command(new MemberCommand.SetListenAddresses(addresses)));
             }
-            node.setPendingSeeds(config.seeds);
+            node.setPendingSeeds(config.seeds, config.coldStartTimeout);
             setup.accept(node);
             driver.open();
             node.joinSeeds();

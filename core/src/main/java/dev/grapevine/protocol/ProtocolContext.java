@@ -34,6 +34,19 @@ public interface ProtocolContext {
         return false;
     }
 
+    /** Returns whether some seed is neither this node nor a live member, and the cold start timeout has not passed. */
+    default boolean isAwaitingSeeds() {
+        return isJoining();
+    }
+
+    /**
+     * Returns whether this node {@linkplain #isJoining is joining} but assumes that it is the first, because no seed
+     * has responded within the cold start timeout. It may also be partitioned. No input announces the change.
+     */
+    default boolean isColdStart() {
+        return isJoining() && !isAwaitingSeeds();
+    }
+
     /** Returns the addresses of up to {@code count} distinct random live peers. */
     List<Address> samplePeers(int count);
 

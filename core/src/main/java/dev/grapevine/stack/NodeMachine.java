@@ -475,6 +475,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public boolean isAwaitingSeeds() {
+            return membership.isAwaitingSeeds(nowNanos);
+        }
+
+        @Override
         public List<Address> samplePeers(int count) {
             return membership.samplePeers(count, samplingRandom);
         }

@@ -17,6 +17,16 @@ public sealed interface MemberCommand extends Command {
         }
     }
 
+    /**
+     * Announces that a {@link Join} will follow, so that a starting node does not look like one without seeds.
+     *
+     * @param coldStartTimeoutNanos how long seeds may then stay silent before they count as down
+     */
+    record ExpectSeeds(long coldStartTimeoutNanos) implements MemberCommand {
+        /** The timeout of a node that never gets this command. */
+        public static final long DEFAULT_TIMEOUT_NANOS = 20_000_000_000L;
+    }
+
     /** Leaves the cluster gracefully. Completes once the leave has been gossiped; the machine then stops. */
     record Leave() implements MemberCommand {}
 

@@ -147,6 +147,7 @@ public final class Membership {
     private void onCommand(MemberCommand command) {
         switch (command) {
             case MemberCommand.Join(List<String> names) -> seeds.join(names);
+            case MemberCommand.ExpectSeeds(long timeoutNanos) -> seeds.expectSeeds(timeoutNanos);
             case MemberCommand.Leave() -> leave();
             case MemberCommand.SetTags(Tags tags) -> changeSelf(context.self.member.address(), tags);
             case MemberCommand.SetAddress(Address address) -> changeSelf(address, context.self.member.tags());
@@ -237,6 +238,7 @@ public final class Membership {
     private void onPause(long pauseNanos) {
         context.health.onPause(pauseNanos);
         prober.onPause();
+        seeds.onPause(pauseNanos);
         suspicions.onPause(pauseNanos);
         // After a long pause, others may be about to declare this node failed; a new incarnation preempts that. After a
         // short pause it can wait to be suspected, and a node that pauses often must not flood the cluster with
@@ -278,6 +280,11 @@ public final class Membership {
     /** Returns whether this node has seeds but has not yet reached another member. */
     public boolean isJoining() {
         return seeds.isJoining();
+    }
+
+    /** Returns whether some seed is neither this node nor a live member, and the cold start timeout has not passed. */
+    public boolean isAwaitingSeeds(long nowNanos) {
+        return seeds.isAwaitingSeeds(nowNanos);
     }
 
     /** Returns the number of members that are alive or suspect. Includes this node until it has left. */

@@ -24,6 +24,7 @@ final class SeedList {
         final boolean needsResolving;
         List<Address> addresses;
         int attempts;
+        boolean wasReached;
         boolean responded; // set only with a partial view
 
         Seed(boolean configured, String host, int port, List<Address> addresses) {
@@ -41,6 +42,7 @@ final class SeedList {
 
     private static final int MAX_BACKOFF_SHIFT = 6;
     private static final int MAX_BACKOFF_SHIFT_ALONE = 3;
+    private static final int MAX_BACKOFF_SHIFT_STARTING = 1;
     private static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
     private static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
 
@@ -49,6 +51,9 @@ final class SeedList {
     private final List<Seed> seeds = new ArrayList<>();
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
     private boolean hasJoined;
+    private boolean expectsSeeds; // announced, but not added yet
+    private long coldStartTimeoutNanos = MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS;
+    private long awaitUntilNanos = Long.MIN_VALUE; // from then on, silent seeds count as down
 
     SeedList(MembershipContext context) {
         this.context = context;
@@ -76,11 +81,32 @@ final class SeedList {
     /** Returns whether this node has never reached another member while some seed may still be one. */
     boolean isJoining() {
         hasJoined |= context.table.size() > 1;
-        if (hasJoined) return false;
-        for (Seed seed : seeds)
-            if (seed.configured && (seed.addresses.isEmpty() || !ownAddresses.containsAll(unjoinedAddresses(seed))))
-                return true;
+        return !hasJoined && hasSilentSeed();
+    }
+
+    /** Returns whether some seed has not responded yet, and has not been silent for the cold start timeout. */
+    boolean isAwaitingSeeds(long nowNanos) {
+        return (expectsSeeds || nowNanos < awaitUntilNanos) && hasSilentSeed();
+    }
+
+    void expectSeeds(long coldStartTimeoutNanos) {
+        expectsSeeds = true;
+        this.coldStartTimeoutNanos = Math.clamp(coldStartTimeoutNanos, 0, Long.MAX_VALUE / 4);
+    }
+
+    /** Extends the cold start timeout, because a paused node has not been asking. */
+    void onPause(long pauseNanos) {
+        if (context.nowNanos - pauseNanos < awaitUntilNanos) awaitUntilNanos += pauseNanos;
+    }
+
+    private boolean hasSilentSeed() {
+        if (expectsSeeds) return true;
+        for (Seed seed : seeds) if (seed.configured && isSilent(seed)) return true;
         return false;
+    }
+
+    private boolean isSilent(Seed seed) {
+        return seed.addresses.isEmpty() || !ownAddresses.containsAll(unjoinedAddresses(seed));
     }
 
     /** Records that this node received its own join from one of its own addresses. */
@@ -100,7 +126,10 @@ final class SeedList {
     void join(List<String> names) {
         List<Seed> parsed = new ArrayList<>();
         for (String name : names) parsed.add(parse(name));
+        int before = seeds.size();
         for (Seed seed : parsed) add(seed);
+        if (expectsSeeds || seeds.size() > before) awaitUntilNanos = context.nowNanos + coldStartTimeoutNanos;
+        expectsSeeds = false;
     }
 
     private Seed parse(String name) {
@@ -143,9 +172,13 @@ final class SeedList {
         contact(seed);
         // Once in a cluster, a missing seed may be in another partition, so back off further than when alone. The first
         // retries are fast, because a packet may be lost, and a busy seed replies through other members.
-        int backoffShift = Math.min(
-                seed.attempts++ - FAST_ATTEMPTS,
-                context.table.live() > 1 ? MAX_BACKOFF_SHIFT : MAX_BACKOFF_SHIFT_ALONE);
+        int maxShift = context.table.live() > 1 ? MAX_BACKOFF_SHIFT : MAX_BACKOFF_SHIFT_ALONE;
+        // Silence is evidence of a cold start only if this node kept asking.
+        if (context.nowNanos < awaitUntilNanos && seed.configured && !seed.wasReached) {
+            seed.wasReached = !isSilent(seed);
+            if (!seed.wasReached) maxShift = MAX_BACKOFF_SHIFT_STARTING;
+        }
+        int backoffShift = Math.min(seed.attempts++ - FAST_ATTEMPTS, maxShift);
         long backoff = backoffShift < 0
                 ? context.settings.seedRetryNanos() / 4
                 : context.settings.seedRetryNanos() << backoffShift;
