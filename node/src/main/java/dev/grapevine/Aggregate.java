@@ -54,11 +54,11 @@ public final class Aggregate {
         return driver.command(new AggregateCommand.Read(name), AggregateResult.class::cast);
     }
 
-    /** Adds a listener for the results, one per epoch. */
+    /** Adds a listener for the results, one per epoch. If it falls far behind, it skips to the latest. */
     public Subscription onResult(Consumer<? super AggregateResult> listener) {
-        return listeners.add(event -> {
-            if (event instanceof AggregateCompleted(AggregateResult result)
-                    && result.name().equals(name)) listener.accept(result);
-        });
+        return listeners.addCoalescing(
+                Coalescing.newest(AggregateCompleted.class, completed -> name),
+                completed -> completed.result().name().equals(name),
+                completed -> listener.accept(completed.result()));
     }
 }

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes a machine's events to the store, the log and the library's own handlers, and publishes the membership version
+ * Routes a machine's events to the store, the log, the library's own handlers and the listeners, and publishes the membership version
  * and live count for lock-free reads by other threads.
  */
 final class EventRouter implements MachineObserver {
@@ -59,7 +59,8 @@ final class EventRouter implements MachineObserver {
         if (logger != null) logger.onEvent(event);
         boolean isRequest = event instanceof RequestReceived || event instanceof InspectionRequested;
         if (isRequest || RingHandoff.concerns(event)) routeInternally(event);
-        return !isRequest && !listeners.isEmpty();
+        if (!isRequest) listeners.publish(event);
+        return false; // each listener has its own queue
     }
 
     @Override

@@ -11,7 +11,6 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.query.QueryReceived;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rumor.PublishRumor;
@@ -40,6 +39,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -57,8 +57,8 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Thread-safe. Application code never runs on the event loop. Listeners are called one at a time and in order; they
- * may block and may call the node. Methods named {@code await...} block; methods that return a future do not. A future
+ * <p>Thread-safe. Application code never runs on the event loop. Each listener has its own bounded queue and is called
+ * in order, one event at a time; different listeners run concurrently. They may block and may call the node. Methods named {@code await...} block; methods that return a future do not. A future
  * fails with {@link RejectedException} if the node rejects the operation, and with {@link
  * java.util.concurrent.RejectedExecutionException} if the node is closed or its command queue is full. An oversized
  * name or payload fails it with {@link RejectedException} or {@link IllegalArgumentException}, unless the method
@@ -278,7 +278,7 @@ public final class Grapevine implements AutoCloseable {
     /** Returns the service registry. */
     public ServiceRegistry services() {
         synchronized (listeners) {
-            if (services == null) services = new ServiceRegistry(this, driver);
+            if (services == null) services = new ServiceRegistry(this, driver, listeners);
             return services;
         }
     }
@@ -319,22 +319,30 @@ public final class Grapevine implements AutoCloseable {
 
     /** Adds a listener for all protocol events. Intended for tools: most event types are not public API. */
     public Subscription listen(Consumer<? super Event> listener) {
-        return listeners.add(listener);
+        return listeners.add("all events", event -> !(event instanceof ListenerRegistry.InternalEvent), listener);
     }
 
     /** Adds a listener for rumors, including this node's own. */
     public Subscription onRumor(Consumer<? super Rumor> listener) {
-        return listen(event -> {
-            if (event instanceof dev.grapevine.rumor.Rumor rumor)
-                listener.accept(new Rumor(rumor.origin(), rumor.payload().clone(), driver.instant(rumor.atNanos())));
-        });
+        return onRumor(listener, count -> {});
     }
 
-    /** Adds a listener for membership changes (join, leave, failure, update), each with its evidence. */
+    /** Like {@link #onRumor(Consumer)}; {@code onLost} gets the number of rumors that its full queue dropped. */
+    public Subscription onRumor(Consumer<? super Rumor> listener, LongConsumer onLost) {
+        return listeners.add(
+                dev.grapevine.rumor.Rumor.class,
+                rumor -> true,
+                rumor -> listener.accept(
+                        new Rumor(rumor.origin(), rumor.payload().clone(), driver.instant(rumor.atNanos()))),
+                onLost);
+    }
+
+    /**
+     * Adds a listener for membership changes (join, leave, failure, update), each with its evidence. If it falls
+     * behind, it gets the latest change of each member, whose {@code before} is what it last saw.
+     */
     public Subscription onMember(Consumer<? super MemberChanged> listener) {
-        return listen(event -> {
-            if (event instanceof MemberChanged change) listener.accept(change);
-        });
+        return listeners.addCoalescing(Coalescing.MEMBERS, change -> true, listener);
     }
 
     /**
@@ -424,16 +432,17 @@ public final class Grapevine implements AutoCloseable {
 
     /** Adds a listener for queries with this name. */
     public Subscription onQuery(String name, Consumer<? super Query.Request> listener) {
-        return onQuery(request -> {
-            if (request.name().equals(name)) listener.accept(request);
-        });
+        return onQuery(name, listener, count -> {});
+    }
+
+    /** Like {@link #onQuery(String, Consumer)}; {@code onLost} gets the number of queries that its full queue dropped. */
+    public Subscription onQuery(String name, Consumer<? super Query.Request> listener, LongConsumer onLost) {
+        return Query.listen(listeners, driver, name::equals, listener, onLost);
     }
 
     /** Adds a listener for all queries. */
     public Subscription onQuery(Consumer<? super Query.Request> listener) {
-        return listen(event -> {
-            if (event instanceof QueryReceived received) listener.accept(new Query.Request(received, driver));
-        });
+        return Query.listen(listeners, driver, name -> true, listener, count -> {});
     }
 
     /**
@@ -451,6 +460,7 @@ public final class Grapevine implements AutoCloseable {
      */
     public Map<String, Long> metrics() {
         Map<String, Long> metrics = driver.metrics();
+        listeners.addTo(metrics);
         return driver.read(() -> {
             NodeMetrics.collect(machine, metrics);
             return metrics;
@@ -753,7 +763,7 @@ public final class Grapevine implements AutoCloseable {
 
         /**
          * Sets the executor for listeners; the default is a virtual thread. The event loop never calls it directly, so it
-         * may block or run tasks on the calling thread.
+         * may block or run tasks on the calling thread. A listener that blocks holds one of its threads.
          */
         public Builder executor(Executor executor) {
             config.executor = executor;
@@ -761,12 +771,25 @@ public final class Grapevine implements AutoCloseable {
         }
 
         /**
-         * Limits the memory for topic messages retained for retransmission; the default is 32 MiB.
+         * Sets the heap size that the node's queues and buffers are sized for; the default is the JVM's maximum heap, and
+         * 1 GiB in the testkit. Each listener's queue holds a sixteenth of it, between 4 and 64 MiB; {@code
+         * docs/runtime.md} lists the other limits. Set it if several nodes share a JVM.
+         */
+        public Builder heapBytes(long bytes) {
+            if (bytes <= 0) throw new IllegalArgumentException("heapBytes must be positive: " + bytes);
+            config.heapBytes = bytes;
+            return this;
+        }
+
+        /**
+         * Limits the memory for topic messages retained for retransmission; the default is 1/32 of {@link #heapBytes},
+         * between 2 and 32 MiB.
          *
          * @throws IllegalArgumentException if less than 2 MiB
          */
         public Builder topicBufferBytes(long bytes) {
-            config.protocols = config.protocols.withTopicBufferBytes(bytes);
+            config.topicBufferBytes =
+                    config.protocols.withTopicBufferBytes(bytes).topicBufferBytes(); // validates it
             return this;
         }
 

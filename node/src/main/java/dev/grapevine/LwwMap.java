@@ -4,6 +4,7 @@ import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -74,8 +75,12 @@ public final class LwwMap {
         return replica.write(() -> StateKey.shared(namespace, key), value, null, true);
     }
 
-    /** Adds a listener for changes of keys with this prefix; an empty one matches all keys. */
+    /**
+     * Adds a listener for changes of keys with this prefix; an empty one matches all keys. If it falls behind, it skips
+     * intermediate values and gets the latest value of each key.
+     */
     public Subscription listen(String prefix, Consumer<? super Change> listener) {
+        Objects.requireNonNull(prefix, "prefix must not be null");
         return listen(key -> key.startsWith(prefix), listener);
     }
 

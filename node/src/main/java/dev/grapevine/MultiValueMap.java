@@ -8,6 +8,7 @@ import dev.grapevine.state.VersionVector;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -115,8 +116,12 @@ public final class MultiValueMap {
                 () -> StateKey.shared(namespace, key), value, context == null ? null : context.context, false);
     }
 
-    /** Adds a listener for changes of keys with this prefix; an empty one matches all keys. */
+    /**
+     * Adds a listener for changes of keys with this prefix; an empty one matches all keys. If it falls behind, it skips
+     * intermediate values and gets the latest value of each key.
+     */
     public Subscription listen(String prefix, Consumer<? super Change> listener) {
+        Objects.requireNonNull(prefix, "prefix must not be null");
         return listen(key -> key.startsWith(prefix), listener);
     }
 

@@ -63,11 +63,19 @@ final class NodeConfig {
     Executor executor;
 
     ProtocolSettings protocols = ProtocolSettings.DEFAULT;
+    long heapBytes; // 0 for the environment's
+    long topicBufferBytes; // 0 to follow the heap
 
     @Nullable
     RecorderSettings recording;
 
     NodeConfig(String name) {
         this.name = name;
+    }
+
+    /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */
+    ProtocolSettings protocolsFor(long environmentHeapBytes) {
+        ProtocolSettings sized = protocols.forHeap(heapBytes > 0 ? heapBytes : environmentHeapBytes);
+        return topicBufferBytes > 0 ? sized.withTopicBufferBytes(topicBufferBytes) : sized;
     }
 }

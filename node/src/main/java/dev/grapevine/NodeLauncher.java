@@ -37,7 +37,6 @@ final class NodeLauncher {
     private static final String GENERATOR = "L64X128MixRandom";
 
     private final NodeConfig config;
-    private final ListenerRegistry listeners = new ListenerRegistry();
 
     NodeLauncher(NodeConfig config) {
         this.config = config;
@@ -45,13 +44,7 @@ final class NodeLauncher {
 
     /** @param setup called with the node before any event is delivered; null for none */
     Grapevine start(@Nullable Consumer<? super Grapevine> setup) {
-        if (setup == null) return withBinding(binding -> run(binding, node -> {}));
-        Subscription placeholder = listeners.add(event -> {}); // events are dropped while there is no listener
-        try {
-            return withBinding(binding -> run(binding, setup));
-        } finally {
-            placeholder.close();
-        }
+        return withBinding(binding -> run(binding, setup == null ? node -> {} : setup));
     }
 
     private <T> T withBinding(Function<Binding, T> starter) {
@@ -110,7 +103,7 @@ final class NodeLauncher {
                 membership,
                 new RumorSettings(periodNanos, config.fanout, config.gossipMode, false),
                 store == null ? List.of() : store.addresses(),
-                config.protocols.withPersistState(store != null)));
+                config.protocolsFor(binding.heapBytes()).withPersistState(store != null)));
     }
 
     private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {
@@ -125,6 +118,8 @@ final class NodeLauncher {
             NodeMachine machine = new NodeMachine(
                     settings, random(randomSeed), binding.shared(MemberInterner.class, MemberInterner::new));
             EventLogger logger = binding.isSimulated() ? null : new EventLogger(config.name);
+            ListenerRegistry listeners =
+                    new ListenerRegistry(config.name, settings.protocols().bufferBytes());
             EventRouter router = new EventRouter(machine, listeners, store == null ? null : store::onEvent, logger);
             if (config.recording != null)
                 recorder = Recorder.open(config.recording, NodeMachine.KIND, config.name, randomSeed, settings);
@@ -133,7 +128,7 @@ final class NodeLauncher {
             if (logger != null)
                 logger.started("listening on " + binding.address() + ", cluster \"" + config.cluster + "\", "
                         + (config.keys == null ? "plaintext" : "encrypted"));
-            driver = binding.run(hosted, driverSettings(), listeners::publish, router);
+            driver = binding.run(hosted, driverSettings(), router);
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);
             Grapevine node =
@@ -147,7 +142,7 @@ final class NodeLauncher {
             }
             node.setPendingSeeds(config.seeds, config.coldStartTimeout);
             setup.accept(node);
-            driver.open();
+            listeners.open(driver);
             node.joinSeeds();
             if (store != null) ServiceRegistry.scheduleRestartCleanup(node, driver);
             if (advertisedHost != null) advertisedHost.watch(node::isClosed, node::setAdvertised);

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -105,6 +106,7 @@ public final class NodeState {
      * @param prefix of the keys; empty for all
      */
     public Subscription listen(String prefix, Consumer<? super Change> listener) {
+        Objects.requireNonNull(prefix, "prefix must not be null");
         return listen(key -> key.name().startsWith(prefix), listener);
     }
 

@@ -47,7 +47,7 @@ public final class ORSet {
         return replica.write(() -> StateKey.shared(namespace, element), null, null, false);
     }
 
-    /** Adds a listener for added and removed elements. */
+    /** Adds a listener for added and removed elements. If it falls behind, it gets the net change of each. */
     public Subscription listen(Consumer<? super Change> listener) {
         return replica.listen(namespace, element -> true, change -> {
             boolean present = change.after().hasValue();

@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.state.CounterState;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
+import dev.grapevine.state.StateEvent.Changed;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -39,9 +40,12 @@ public final class PNCounter {
     /** Adds a listener for the value. Rapid changes may be coalesced. */
     public Subscription listen(LongConsumer listener) {
         AtomicLong last = new AtomicLong(value());
-        return replica.listen(Namespaces.counter(name), key -> true, change -> {
-            long now = value();
-            if (last.getAndSet(now) != now) listener.accept(now);
-        });
+        String namespace = Namespaces.counter(name);
+        Coalescing<Changed> all = Coalescing.newest(Changed.class, change -> namespace);
+        return replica.listeners()
+                .addCoalescing(all, change -> change.key().namespace().equals(namespace), change -> {
+                    long now = value();
+                    if (last.getAndSet(now) != now) listener.accept(now);
+                });
     }
 }

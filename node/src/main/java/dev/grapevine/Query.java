@@ -11,6 +11,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 /**
  * A scatter-gather request to many members, like a Serf query. Created by {@link Grapevine#query}. Immutable: each
@@ -89,6 +92,19 @@ public final class Query {
         this.payload = payload;
         this.tags = tags;
         this.timeout = timeout;
+    }
+
+    static Subscription listen(
+            ListenerRegistry listeners,
+            Driver driver,
+            Predicate<String> names,
+            Consumer<? super Request> listener,
+            LongConsumer onLost) {
+        return listeners.add(
+                QueryReceived.class,
+                received -> names.test(received.name()),
+                received -> listener.accept(new Request(received, driver)),
+                onLost);
     }
 
     /** Returns this query with a payload of up to 1024 bytes. */

@@ -72,9 +72,7 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
     }
 
     Subscription listen(Predicate<StateKey> keys, Consumer<StateEvent.Changed> listener) {
-        return listeners.add(event -> {
-            if (event instanceof StateEvent.Changed change && keys.test(change.key())) listener.accept(change);
-        });
+        return listeners.addCoalescing(Coalescing.STATE, change -> keys.test(change.key()), listener);
     }
 
     Subscription listen(String namespace, Predicate<String> names, Consumer<StateEvent.Changed> listener) {

@@ -26,10 +26,14 @@ public final class ReplicationStatus {
 
     /** Adds a listener for changes of {@link #convergence}. */
     public Subscription onConvergence(Consumer<? super Convergence> listener) {
-        Subscription subscription = replica.listeners().add(event -> {
-            if (event instanceof StateEvent.Changed) startTracking(); // tracking stops after a minute
-            if (event instanceof StateEvent.ConvergenceChanged(Convergence now)) listener.accept(now);
-        });
+        Subscription subscription = replica.listeners()
+                .addCoalescing(
+                        Coalescing.newest(StateEvent.class, StateEvent::getClass),
+                        event -> event instanceof StateEvent.Changed || event instanceof StateEvent.ConvergenceChanged,
+                        event -> {
+                            if (event instanceof StateEvent.Changed) startTracking(); // tracking stops after a minute
+                            if (event instanceof StateEvent.ConvergenceChanged(Convergence now)) listener.accept(now);
+                        });
         startTracking();
         return subscription;
     }

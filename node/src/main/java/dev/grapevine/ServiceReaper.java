@@ -70,16 +70,6 @@ final class ServiceReaper {
         return true;
     }
 
-    /** Drops the records of members that are no longer failed. Needed after events were lost. */
-    synchronized void retainFailed(List<Member> members) {
-        Map<String, Failure> before = new HashMap<>(failures);
-        failures.clear();
-        for (Member member : members) {
-            Failure failure = before.get(member.name());
-            if (failure != null && member.status() == Status.FAILED) failures.put(member.name(), failure);
-        }
-    }
-
     /**
      * Returns whether a service has expired, and schedules another check if it may expire later. A node without live
      * peers expires nothing, since it may be the one that is partitioned.

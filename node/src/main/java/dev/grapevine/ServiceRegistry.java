@@ -4,7 +4,7 @@ import dev.grapevine.Service.Health;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.runtime.RuntimeEvent;
+import dev.grapevine.state.StateEvent.Changed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,7 +17,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -55,39 +54,29 @@ public final class ServiceRegistry {
 
     private static final String PREFIX = "service/";
 
+    private record ServiceChanged(String name) implements ListenerRegistry.InternalEvent {}
+
     private final Grapevine node;
     private final ServiceReaper reaper;
     private final Set<String> registered = new HashSet<>(); // ids registered by this process; guarded by itself
-    private final CopyOnWriteArrayList<Consumer<? super String>> listeners = new CopyOnWriteArrayList<>();
+    private final ListenerRegistry listeners;
     private final Map<String, SortedMap<String, Service>> byOwner = new HashMap<>(); // by id; guarded by this
     // Indexed by service name, owner and id; guarded by this.
     private final SortedMap<String, SortedMap<String, SortedMap<String, Service>>> byName = new TreeMap<>();
     private Map<String, Member> members = Map.of(); // guarded by this
     private long version = -1; // of members
 
-    ServiceRegistry(Grapevine node, Driver driver) {
+    ServiceRegistry(Grapevine node, Driver driver, ListenerRegistry listeners) {
         this.node = node;
+        this.listeners = listeners;
         this.reaper = new ServiceReaper(node, driver, this);
-        node.state().nodeState().listen(PREFIX, change -> refresh(change.owner(), change.key()));
+        listeners.addCoalescing(
+                Coalescing.newest(Changed.class, Changed::key),
+                change -> !change.key().isShared() && change.key().name().startsWith(PREFIX),
+                change -> refresh(change.key().owner(), change.key().name()));
         node.onMember(this::memberChanged);
-        node.listen(event -> {
-            if (event instanceof RuntimeEvent.EventsLost) readAll();
-        });
-        readAll();
+        for (Member member : node.members()) refreshAll(member.name());
         reaper.registerHandler();
-    }
-
-    /** Rebuilds the index: at startup, and after events were dropped because of a slow listener. */
-    private void readAll() {
-        List<Member> all = node.members();
-        Set<String> owners = new TreeSet<>();
-        for (Member member : all) owners.add(member.name());
-        synchronized (this) {
-            owners.addAll(byOwner.keySet());
-        }
-        reaper.retainFailed(all);
-        owners.forEach(this::refreshAll);
-        notifyListeners(names());
     }
 
     /** Schedules the removal of services restored from disk that this process does not register again. */
@@ -160,11 +149,13 @@ public final class ServiceRegistry {
 
     /**
      * Adds a listener that receives a service's name whenever one of its instances is registered, deregistered or
-     * changes health, or the instance's node changes status.
+     * changes health, or the instance's node changes status. If it falls behind, it gets each name once.
      */
     public Subscription listen(Consumer<? super String> listener) {
-        listeners.add(listener);
-        return () -> listeners.remove(listener);
+        return listeners.addCoalescing(
+                Coalescing.newest(ServiceChanged.class, ServiceChanged::name),
+                change -> true,
+                change -> listener.accept(change.name()));
     }
 
     private synchronized @Nullable Member member(String name) {
@@ -234,6 +225,6 @@ public final class ServiceRegistry {
     }
 
     private void notifyListeners(Set<String> names) {
-        for (String name : names) for (Consumer<? super String> listener : listeners) listener.accept(name);
+        for (String name : names) listeners.publish(new ServiceChanged(name));
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.core.RejectedException;
 import dev.grapevine.runtime.Driver;
@@ -12,6 +13,7 @@ import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A pub/sub topic. Messages are broadcast to all members over a spanning tree, at about one copy per member. Created by
@@ -53,7 +55,7 @@ public final class Topic {
     public record Delivery(int received, int members) {}
 
     /**
-     * A publisher's messages {@code first..last}, which no member retains any longer. After an outage of about a day or
+     * A publisher's messages {@code first..last}, which a subscriber will never get. After an outage of about a day or
      * more, even the range is unknown; the origin is then empty and both numbers are 0.
      */
     public record Loss(String origin, long first, long last) {}
@@ -111,6 +113,9 @@ public final class Topic {
                                             driver.executor()));
         }
     }
+
+    /** Messages that a subscriber does not get. */
+    private record Skipped(PublisherId publisher, long first, long last) implements ListenerRegistry.InternalEvent {}
 
     private final ListenerRegistry listeners;
     private final Driver driver;
@@ -183,31 +188,61 @@ public final class Topic {
     }
 
     /**
-     * Adds a listener for all future messages on this topic, each delivered once. If the node's listeners fall 16,384
-     * events behind, further events are dropped and their number is logged.
+     * Adds a listener for all future messages on this topic, each delivered once. Messages wait for it in its own
+     * queue; see {@link Grapevine.Builder#heapBytes}. Those that do not fit are dropped and reported to {@link #onLost}.
      */
     public Subscription subscribe(Consumer<? super Message> listener) {
-        return listeners.add(event -> {
-            if (event instanceof TopicEvent.Delivered delivered
-                    && delivered.publisher().topic().equals(name))
-                listener.accept(new Message(
-                        delivered.publisher().origin(),
-                        delivered.sequence(),
-                        delivered.bytes().clone(),
-                        driver.instant(delivered.atNanos())));
-        });
+        return listeners.add(
+                toString(),
+                event -> event instanceof TopicEvent.Delivered delivered && isThisTopic(delivered.publisher()),
+                event -> {
+                    if (event instanceof TopicEvent.Delivered delivered)
+                        listener.accept(new Message(
+                                delivered.publisher().origin(),
+                                delivered.sequence(),
+                                delivered.bytes().clone(),
+                                driver.instant(delivered.atNanos())));
+                },
+                dropped -> {
+                    if (dropped instanceof TopicEvent.Delivered message)
+                        listeners.publish(new Skipped(message.publisher(), message.sequence(), message.sequence()));
+                });
     }
 
     /**
-     * Adds a listener for messages that this node will never receive, because it was unreachable for longer than they
-     * were retained.
+     * Adds a listener for messages that a subscriber on this node will never get: no member retains them any longer, or
+     * that subscriber's queue was full. If this listener itself falls more than 1,024 reports behind, the further
+     * ranges of each publisher are joined into one, which may include messages that were delivered.
      */
     public Subscription onLost(Consumer<? super Loss> listener) {
-        return listeners.add(event -> {
-            if (event instanceof TopicEvent.Lost(PublisherId publisher, long first, long last)
-                    && publisher.topic().equals(name)) listener.accept(new Loss(publisher.origin(), first, last));
-            if (event instanceof TopicEvent.Missed) listener.accept(new Loss("", 0, 0));
-        });
+        return listeners.addCoalescing(
+                new Coalescing<>(Event.class, Topic::publisherOf, Topic::joinRanges),
+                event -> event instanceof TopicEvent.Missed
+                        || rangeOf(event) instanceof Skipped range && isThisTopic(range.publisher()),
+                event -> listener.accept(
+                        rangeOf(event) instanceof Skipped range
+                                ? new Loss(range.publisher().origin(), range.first(), range.last())
+                                : new Loss("", 0, 0)));
+    }
+
+    private boolean isThisTopic(PublisherId publisher) {
+        return publisher.topic().equals(name);
+    }
+
+    private static @Nullable Skipped rangeOf(Event event) {
+        if (event instanceof TopicEvent.Lost(PublisherId publisher, long first, long last))
+            return new Skipped(publisher, first, last);
+        return event instanceof Skipped range ? range : null;
+    }
+
+    private static Object publisherOf(Event loss) {
+        return rangeOf(loss) instanceof Skipped range ? range.publisher() : "";
+    }
+
+    private static Event joinRanges(Event older, Event newer) {
+        return rangeOf(older) instanceof Skipped a && rangeOf(newer) instanceof Skipped b
+                ? new Skipped(a.publisher(), Math.min(a.first(), b.first()), Math.max(a.last(), b.last()))
+                : newer;
     }
 
     @Override

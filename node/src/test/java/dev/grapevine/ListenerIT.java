@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ListenerIT {
     @Test
-    void theServiceIndexIsRebuiltAfterEventsWereDropped() throws Exception {
+    void aBlockedSubscriberDelaysNoServiceListener() throws Exception {
         try (Grapevine a = local("a").start()) {
             CompletableFuture<Void> slow = new CompletableFuture<>();
             CompletableFuture<String> changed = new CompletableFuture<>();
@@ -31,8 +31,8 @@ class ListenerIT {
             a.topic("t").subscribe(message -> slow.join());
             for (int i = 0; i < 17_000; i++) a.topic("t").publish("").join();
             a.services().register(Service.named("web")).join();
-            slow.complete(null);
             assertThat(changed.get(20, TimeUnit.SECONDS)).isEqualTo("web");
+            slow.complete(null);
         }
     }
 

@@ -3,6 +3,7 @@ package dev.grapevine.stack;
 /**
  * Settings of the protocols other than membership and rumors.
  *
+ * @param bufferBytes the unit of all limits on queued and buffered payloads, {@code >= 4 MiB}; see {@link #forHeap}
  * @param topicBufferBytes memory for retained topic messages, {@code >= 2 MiB}
  * @param stateBytesPerSecond average bandwidth limit of state replication, {@code >= 1024}
  * @param historyNanos TTL of rumors, and how long topic publishers are tracked after their messages expire; a day by
@@ -10,29 +11,44 @@ package dev.grapevine.stack;
  * @param persistState whether to publish {@link dev.grapevine.state.StateEvent.Persist} events
  */
 public record ProtocolSettings(
-        long topicBufferBytes, long stateBytesPerSecond, long historyNanos, boolean persistState) {
+        long bufferBytes, long topicBufferBytes, long stateBytesPerSecond, long historyNanos, boolean persistState) {
+    private static final long MIN_BUFFER_BYTES = 4L << 20;
+    private static final long MAX_BUFFER_BYTES = 64L << 20;
+
+    /** The defaults for a heap of 1 GiB or more. */
     public static final ProtocolSettings DEFAULT =
-            new ProtocolSettings(32L << 20, 1L << 20, 86_400_000_000_000L, false);
+            new ProtocolSettings(MAX_BUFFER_BYTES, MAX_BUFFER_BYTES / 2, 1L << 20, 86_400_000_000_000L, false);
 
     public ProtocolSettings {
+        if (bufferBytes < MIN_BUFFER_BYTES)
+            throw new IllegalArgumentException("bufferBytes must be at least 4 MiB: " + bufferBytes);
         if (topicBufferBytes < 2 << 20)
             throw new IllegalArgumentException("topicBufferBytes must be at least 2 MiB: " + topicBufferBytes);
         if (stateBytesPerSecond < 1024)
             throw new IllegalArgumentException("stateBytesPerSecond must be at least 1024: " + stateBytesPerSecond);
     }
 
+    /**
+     * Returns a copy whose {@link #bufferBytes} are a sixteenth of this heap size, between 4 and 64 MiB, and whose
+     * {@link #topicBufferBytes} are half of that.
+     */
+    public ProtocolSettings forHeap(long heapBytes) {
+        long bytes = Math.clamp(heapBytes / 16, MIN_BUFFER_BYTES, MAX_BUFFER_BYTES);
+        return new ProtocolSettings(bytes, bytes / 2, stateBytesPerSecond, historyNanos, persistState);
+    }
+
     /** Returns a copy with a different {@link #topicBufferBytes}. */
     public ProtocolSettings withTopicBufferBytes(long bytes) {
-        return new ProtocolSettings(bytes, stateBytesPerSecond, historyNanos, persistState);
+        return new ProtocolSettings(bufferBytes, bytes, stateBytesPerSecond, historyNanos, persistState);
     }
 
     /** Returns a copy with a different {@link #stateBytesPerSecond}. */
     public ProtocolSettings withStateBytesPerSecond(long bytes) {
-        return new ProtocolSettings(topicBufferBytes, bytes, historyNanos, persistState);
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, bytes, historyNanos, persistState);
     }
 
     /** Returns a copy with a different {@link #persistState}. */
     public ProtocolSettings withPersistState(boolean persist) {
-        return new ProtocolSettings(topicBufferBytes, stateBytesPerSecond, historyNanos, persist);
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persist);
     }
 }

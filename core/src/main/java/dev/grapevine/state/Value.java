@@ -105,7 +105,7 @@ public final class Value implements Recordable {
         return id == null || bytes != null;
     }
 
-    int size() {
+    public int size() {
         return id == null ? bytes().length : id.sizeBytes();
     }
 

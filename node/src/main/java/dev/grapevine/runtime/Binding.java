@@ -1,11 +1,9 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
 import dev.grapevine.stack.NodeSettings;
 import java.io.IOException;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -18,6 +16,9 @@ public interface Binding extends AutoCloseable {
 
     /** Returns whether time, network and listeners are simulated. */
     boolean isSimulated();
+
+    /** Returns the heap size that memory limits follow. It is fixed in a simulation, so that runs are reproducible. */
+    long heapBytes();
 
     /** Returns the wall clock in epoch milliseconds. */
     long epochMillis();
@@ -41,10 +42,9 @@ public interface Binding extends AutoCloseable {
     /**
      * Starts the machine; its time zero is now.
      *
-     * @param listener receives every event that {@code observer} accepts, in order and one at a time, after {@link
-     *     Driver#open}; may block and may call the driver
+     * @param observer receives the machine's events; the driver queues none
      */
-    Driver run(Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer);
+    Driver run(Machine machine, DriverSettings settings, MachineObserver observer);
 
     /** Releases the address, unless a machine was started on it. */
     @Override

@@ -99,8 +99,8 @@ public interface Driver extends AutoCloseable {
      */
     void reportDiskError(@Nullable IOException error);
 
-    /** Starts delivering events to the listener, including those buffered so far. */
-    void open();
+    /** Returns the executor for listeners. It never blocks or runs a task on the calling thread, and reports exceptions. */
+    Executor listenerExecutor();
 
     /** Returns a new incomplete future on this driver's clock. */
     <T> CompletableFuture<T> promise();

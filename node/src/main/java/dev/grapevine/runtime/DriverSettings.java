@@ -18,7 +18,6 @@ public final class DriverSettings {
     int maxQueuedCommands = 16_384;
     int maxQueuedEvents = 16_384;
     DatagramFilter filter = DatagramFilter.NONE;
-    boolean holdEvents;
 
     @Nullable
     Executor listeners;

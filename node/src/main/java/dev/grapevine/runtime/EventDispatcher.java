@@ -35,7 +35,6 @@ final class EventDispatcher {
         this.executor = executor;
         this.isUserExecutor = settings.listeners != null;
         this.capacity = settings.maxQueuedEvents;
-        this.draining = settings.holdEvents;
         this.counters = counters;
     }
 
@@ -56,15 +55,6 @@ final class EventDispatcher {
         if (isUserExecutor)
             loop.offload(this::scheduleDrain); // a user's executor may block, or run the listener inline
         else scheduleDrain();
-    }
-
-    /** Starts delivery to a listener that was held back. */
-    void open() {
-        synchronized (this) {
-            draining = !queue.isEmpty();
-            if (!draining) return;
-        }
-        scheduleDrain();
     }
 
     private void scheduleDrain() {

@@ -85,10 +85,6 @@ final class MachineRunner implements LoopHandler {
         return counters;
     }
 
-    EventDispatcher dispatcher() {
-        return dispatcher;
-    }
-
     long startNanos() {
         return startNanos;
     }
@@ -215,7 +211,7 @@ final class MachineRunner implements LoopHandler {
         }
         counters.add(Counter.INTERNAL_ERRORS, 1);
         RuntimeLog.LOG.error("{}: internal error while handling {}", settings.name, input, e);
-        dispatcher.put(new RuntimeEvent.MachineError(e));
+        publish(new RuntimeEvent.MachineError(e));
         if (input instanceof Input.CommandReceived(long id, Command command)) complete(pendingCommands.remove(id), e);
         // Back off: the deadline may still be due, and the event loop would spin.
         backoffUntilNanos = loop.nowNanos() + ERROR_BACKOFF_NANOS;

@@ -1,12 +1,10 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
 import dev.grapevine.stack.NodeSettings;
 import java.io.IOException;
 import java.security.SecureRandom;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Bound sockets and the event loop that will serve them. */
@@ -52,6 +50,11 @@ public final class SocketBinding implements Binding, AutoCloseable {
     }
 
     @Override
+    public long heapBytes() {
+        return Runtime.getRuntime().maxMemory();
+    }
+
+    @Override
     public long epochMillis() {
         return System.currentTimeMillis();
     }
@@ -78,10 +81,9 @@ public final class SocketBinding implements Binding, AutoCloseable {
     }
 
     @Override
-    public SocketDriver run(
-            Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
-        settings.holdEvents = true;
-        SocketDriver driver = loop.start(machine, sockets, settings.filter(environment.filter()), listener, observer);
+    public SocketDriver run(Machine machine, DriverSettings settings, MachineObserver observer) {
+        SocketDriver driver =
+                loop.start(machine, sockets, settings.filter(environment.filter()), event -> {}, observer);
         released = true;
         if (environment.loop() == null) driver.releaseLoopTo(EventLoopPool.DEFAULT);
         return driver;

@@ -11,12 +11,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link Driver} for a machine on real sockets, run by an {@link EventLoop}. Thread-safe. */
 public final class SocketDriver implements Driver {
+    private static final long RESUBMIT_NANOS = 100_000_000;
+
     private final EventLoop loop;
     private final MachineRunner runner;
     private final DriverSettings settings;
@@ -153,8 +156,26 @@ public final class SocketDriver implements Driver {
     }
 
     @Override
-    public void open() {
-        runner.dispatcher().open();
+    public Executor listenerExecutor() {
+        Executor configured = settings.listeners;
+        return task -> {
+            Runnable logged = () -> run("a listener", task);
+            loop.offload(configured == null ? logged : () -> submitTo(configured, logged));
+        };
+    }
+
+    /** Passes a task to the application's executor, and retries for as long as it rejects it and the machine runs. */
+    private void submitTo(Executor executor, Runnable task) {
+        for (boolean isFirst = true; isFirst || isOpen(); isFirst = false) {
+            try {
+                executor.execute(task);
+                return;
+            } catch (RuntimeException e) {
+                if (isFirst)
+                    RuntimeLog.LOG.warn("{}: the listener executor rejected a task; events stay queued", name(), e);
+                LockSupport.parkNanos(RESUBMIT_NANOS);
+            }
+        }
     }
 
     @Override
@@ -164,14 +185,14 @@ public final class SocketDriver implements Driver {
 
     @Override
     public Executor executor() {
-        return task -> Thread.ofVirtual().name(name() + "-work").start(() -> run(task));
+        return task -> Thread.ofVirtual().name(name() + "-work").start(() -> run("a handler", task));
     }
 
-    private void run(Runnable task) {
+    private void run(String description, Runnable task) {
         try {
             task.run();
         } catch (Throwable e) {
-            RuntimeLog.LOG.error("{}: uncaught exception in a handler", name(), e);
+            RuntimeLog.LOG.error("{}: uncaught exception in {}", name(), description, e);
         }
     }
 

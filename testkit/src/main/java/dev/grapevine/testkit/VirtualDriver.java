@@ -16,7 +16,6 @@ import dev.grapevine.sim.Traffic;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,7 +25,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,14 +35,11 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     private final Host host;
     private final String name;
     private final Machine machine;
-    private final Consumer<? super Event> listener;
     private final MachineObserver observer;
     private final long startNanos;
-    private final ArrayDeque<Event> events = new ArrayDeque<>();
     private final Queue<Event> external = new ConcurrentLinkedQueue<>();
     private final Collection<CompletableFuture<Object>> pending = new LinkedHashSet<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private boolean delivering = true; // until open() is called
     private boolean crashed;
 
     VirtualDriver(
@@ -53,14 +48,12 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
             Host host,
             String name,
             Machine machine,
-            Consumer<? super Event> listener,
             MachineObserver observer) {
         this.simulation = simulation;
         this.time = time;
         this.host = host;
         this.name = name;
         this.machine = machine;
-        this.listener = listener;
         this.observer = observer;
         this.startNanos = simulation.nowNanos();
     }
@@ -163,9 +156,8 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     }
 
     @Override
-    public void open() {
-        delivering = false;
-        if (!events.isEmpty()) deliverSoon();
+    public Executor listenerExecutor() {
+        return task -> time.after(Duration.ZERO, this, "a listener of " + name, task);
     }
 
     @Override
@@ -208,22 +200,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     // Called while the machine is handling an input.
 
     void published(Event event) {
-        if (!observer.wants(event)) return;
-        events.add(event);
-        if (!delivering) deliverSoon();
-    }
-
-    private void deliverSoon() {
-        delivering = true;
-        time.after(Duration.ZERO, this, "a listener of " + name, this::deliver);
-    }
-
-    private void deliver() {
-        for (Event event; (event = events.poll()) != null; ) {
-            Event next = event;
-            time.call(this, "a listener of " + name, () -> listener.accept(next));
-        }
-        delivering = false;
+        observer.wants(event);
     }
 
     void handled() {

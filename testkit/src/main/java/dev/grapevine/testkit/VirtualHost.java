@@ -15,7 +15,6 @@ import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.stack.NodeSettings;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +62,11 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     }
 
     @Override
+    public long heapBytes() {
+        return 1L << 30;
+    }
+
+    @Override
     public long epochMillis() {
         return simulation.epochMillis(host);
     }
@@ -88,9 +92,8 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     }
 
     @Override
-    public Driver run(
-            Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
-        VirtualDriver created = new VirtualDriver(simulation, time, host, settings.name(), machine, listener, observer);
+    public Driver run(Machine machine, DriverSettings settings, MachineObserver observer) {
+        VirtualDriver created = new VirtualDriver(simulation, time, host, settings.name(), machine, observer);
         driver = created;
         simulation.restart(host);
         return created;

@@ -58,6 +58,7 @@ final class SettingsParser {
         double bytes = section.number("bytes-per-second", defaults.stateBytesPerSecond(), 1024, 1e12);
         boolean persistent = section.flag("persistent");
         return new ProtocolSettings(
+                ProtocolSettings.DEFAULT.bufferBytes(),
                 defaults.topicBufferBytes(),
                 (long) bytes,
                 section.nanos("history", defaults.historyNanos()),
