@@ -80,10 +80,11 @@ public final class Grapevine implements AutoCloseable {
     private final ReplicatedState state;
     private final Rpc rpc;
     private final RingHandoff rings;
+    private final Object lock = new Object();
     private final AtomicBoolean closing = new AtomicBoolean();
-    private @Nullable CompletableFuture<Void> leaveFuture; // guarded by listeners
-    private @Nullable ServiceRegistry services; // guarded by listeners
-    private List<String> pendingSeeds = List.of(); // not joined yet; guarded by listeners
+    private @Nullable CompletableFuture<Void> leaveFuture; // guarded by lock
+    private @Nullable ServiceRegistry services; // guarded by lock
+    private List<String> pendingSeeds = List.of(); // not joined yet; guarded by lock
     private volatile Snapshot snapshot = new Snapshot(-1, List.of());
 
     /** The member list, sorted by name, and its version. */
@@ -139,7 +140,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     void setPendingSeeds(List<String> seeds, Duration coldStartTimeout) {
-        synchronized (listeners) {
+        synchronized (lock) {
             this.pendingSeeds = List.copyOf(seeds);
             if (!seeds.isEmpty())
                 driver.command(new MemberCommand.ExpectSeeds(TimeUnit.NANOSECONDS.convert(coldStartTimeout)));
@@ -148,7 +149,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** Called last during startup, so that the application can register its handlers before peers know the node. */
     void joinSeeds() {
-        synchronized (listeners) {
+        synchronized (lock) {
             if (!pendingSeeds.isEmpty()) driver.command(new MemberCommand.Join(pendingSeeds));
             pendingSeeds = List.of();
         }
@@ -277,7 +278,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** Returns the service registry. */
     public ServiceRegistry services() {
-        synchronized (listeners) {
+        synchronized (lock) {
             if (services == null) services = new ServiceRegistry(this, driver, listeners);
             return services;
         }
@@ -389,7 +390,7 @@ public final class Grapevine implements AutoCloseable {
      * for the future.
      */
     public CompletableFuture<Void> leave() {
-        synchronized (listeners) {
+        synchronized (lock) {
             CompletableFuture<Void> future = leaveFuture;
             if (future == null || future.isCompletedExceptionally())
                 leaveFuture = future = rings.handOff().thenCompose(result -> execute(new MemberCommand.Leave()));
