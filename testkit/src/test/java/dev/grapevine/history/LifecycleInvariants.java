@@ -1,0 +1,106 @@
+package dev.grapevine.history;
+
+import dev.grapevine.history.Cluster.DeclaredFailed;
+import dev.grapevine.history.Cluster.Generation;
+import dev.grapevine.history.Cluster.InitialSync;
+import dev.grapevine.history.Cluster.Leave;
+import dev.grapevine.history.Cluster.Started;
+import dev.grapevine.history.History.Calm;
+import dev.grapevine.history.Nemesis.FaultsEnded;
+import dev.grapevine.history.StateWorkload.Append;
+import dev.grapevine.history.StateWorkload.Saw;
+import dev.grapevine.history.TopicWorkload.Published;
+import dev.grapevine.history.TopicWorkload.Received;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Membership, readiness, waits and shutdown. */
+final class LifecycleInvariants {
+    /** Allows for a slow clock, and for the time until a process notices a deadline. */
+    private static final double SLACK = 1;
+
+    static final List<Invariant> ALL = List.of(
+            new Invariant("members-converge", LifecycleInvariants::membersConverge),
+            new Invariant("no-false-failure", LifecycleInvariants::noFalseFailure),
+            new Invariant("stable-generation", LifecycleInvariants::stableGeneration),
+            new Invariant("cold-start-is-ready", LifecycleInvariants::coldStartIsReady),
+            new Invariant("newcomers-become-ready", LifecycleInvariants::newcomersBecomeReady),
+            new Invariant("waits-end", LifecycleInvariants::waitsEnd),
+            new Invariant("close-drains", LifecycleInvariants::closeDrains));
+
+    private LifecycleInvariants() {}
+
+    private static void membersConverge(History history, Verdict verdict) {
+        for (Event<FaultsEnded> healed : history.events(FaultsEnded.class)) {
+            boolean calm = false;
+            for (Event<Calm> change : history.events(Calm.class))
+                if (change.at() <= healed.at()) calm = change.fact().calm();
+                else calm |= change.fact().calm() && change.at() <= healed.at() + Run.RECOVERY;
+            verdict.require(calm, healed, "DeclaredFailed", () -> "the member lists are still wrong");
+        }
+    }
+
+    private static void noFalseFailure(History history, Verdict verdict) {
+        for (Event<DeclaredFailed> failure : history.events(DeclaredFailed.class))
+            verdict.require(!history.isHealthy(failure.at(), failure.at()), failure, failure.fact().member(), () -> "nothing was wrong");
+    }
+
+    private static void stableGeneration(History history, Verdict verdict) {
+        Map<Instance, Long> current = new HashMap<>();
+        for (Event<Generation> event : history.events(Generation.class)) {
+            Instance instance = event.instance();
+            Long before = current.put(instance, event.fact().generation());
+            boolean hadToOvertake = before != null && history.instances().stream()
+                    .filter(other -> other.id < instance.id && other.name.equals(instance.name))
+                    .anyMatch(other -> current.getOrDefault(other, Long.MAX_VALUE) >= before);
+            verdict.require(before == null || hadToOvertake, event, instance.name, () -> "its generation was " + before);
+        }
+    }
+
+    private static void coldStartIsReady(History history, Verdict verdict) {
+        for (Call<InitialSync> sync : history.calls(InitialSync.class))
+            if (sync.caller.id < history.plan().members())
+                verdict.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
+    }
+
+    private static void newcomersBecomeReady(History history, Verdict verdict) {
+        for (Call<InitialSync> sync : history.calls(InitialSync.class)) {
+            double end = Math.min(sync.endedAt, sync.invokedAt + sync.operation.timeout());
+            if (history.isHealthy(sync.invokedAt, end) || history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
+                verdict.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
+        }
+        for (Event<Started> start : history.events(Started.class))
+            if (start.instance().isRunning() && history.isHealthy(history.end() - Cluster.SYNC_TIMEOUT, history.end()))
+                verdict.require(start.instance().isReady(), start, start.instance().name, () -> "it never became ready");
+    }
+
+    private static void waitsEnd(History history, Verdict verdict) {
+        for (Call<History.Timed> wait : history.calls(History.Timed.class)) {
+            double deadline = wait.invokedAt + wait.operation.timeout() + SLACK + history.frozenAfter(wait.caller, wait.invokedAt);
+            boolean wasKilled = wait.caller.closingAt == Instance.NEVER && wait.caller.endedAt <= deadline;
+            if (!wasKilled && deadline <= history.end())
+                verdict.require(wait.endedAt <= deadline, wait.invocation, wait.caller.name, () -> "ended at " + wait.endedAt);
+        }
+    }
+
+    private static void closeDrains(History history, Verdict verdict) {
+        for (Call<Leave> leave : history.calls(Leave.class)) {
+            Instance leaver = leave.caller;
+            Set<String> handedOver = new HashSet<>();
+            for (Event<Saw> saw : history.events(Saw.class)) if (saw.instance() != leaver) handedOver.add(saw.fact().key());
+            for (Event<Received> received : history.events(Received.class))
+                if (received.instance() != leaver) handedOver.add(received.fact().message());
+            for (Call<Append> append : history.calls(Append.class))
+                if (append.caller == leaver && append.succeeded())
+                    verdict.require(handedOver.contains(append.operation.key()), append.invocation, append.operation.key(),
+                            () -> "no other member got it, and leave() " + leave.outcome());
+            for (Event<Published> published : history.events(Published.class))
+                if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE))
+                    verdict.require(handedOver.contains(published.fact().message()), published, published.fact().message(),
+                            () -> "no other member got it, and leave() " + leave.outcome());
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package dev.grapevine.history;
+
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+
+/**
+ * What one seed tries. Each seed enables a random subset of workloads and faults, which finds more bugs than enabling
+ * everything at once (Groce et al., "Swarm Testing", 2012).
+ *
+ * @param members the initial size of the cluster
+ * @param bystanders how many of them do not open the rings
+ * @param zones the number of failure domains; 0 for none
+ * @param together whether the members start at once, or one after the other is ready
+ * @param disks whether the members have data directories
+ * @param stateBytesPerSecond a low limit makes transfers take seconds without the cost of simulating megabytes
+ */
+record Plan(
+        int members,
+        int bystanders,
+        int zones,
+        boolean together,
+        boolean disks,
+        int stateBytesPerSecond,
+        Set<Feature> features,
+        Set<FaultKind> faults) {
+    enum Feature {
+        STATE,
+        LARGE_VALUES,
+        TOPICS,
+        RPC,
+        RINGS
+    }
+
+    static Plan draw(RandomGenerator random) {
+        int members = 3 + Math.min(random.nextInt(7), random.nextInt(9));
+        Set<Feature> features = subset(Feature.class, 0.4, random);
+        if (features.contains(Feature.LARGE_VALUES)) features.add(Feature.STATE);
+        return new Plan(
+                members,
+                members > 3 && random.nextInt(3) == 0 ? random.nextInt(1, members - 2) : 0,
+                random.nextBoolean() ? 0 : random.nextInt(2, 4),
+                random.nextInt(3) > 0,
+                random.nextInt(8) == 0,
+                random.nextInt(4) == 0 ? 1 << 20 : 1 << 16,
+                features,
+                subset(FaultKind.class, random.nextDouble(0.1, 0.5), random));
+    }
+
+    boolean has(Feature feature) {
+        return features.contains(feature);
+    }
+
+    int participants() {
+        return members - bystanders;
+    }
+
+    private static <E extends Enum<E>> Set<E> subset(Class<E> type, double probability, RandomGenerator random) {
+        Set<E> chosen = EnumSet.noneOf(type);
+        while (chosen.isEmpty())
+            for (E value : type.getEnumConstants()) if (random.nextDouble() < probability) chosen.add(value);
+        return chosen;
+    }
+}

@@ -1,0 +1,225 @@
+package dev.grapevine.history;
+
+import dev.grapevine.history.Cluster.Killed;
+import dev.grapevine.history.Cluster.Leave;
+import dev.grapevine.history.Cluster.Started;
+import dev.grapevine.history.History.Calm;
+import dev.grapevine.history.History.Disturbance;
+import dev.grapevine.history.Nemesis.Split;
+import dev.grapevine.history.Nemesis.StartedCutOff;
+import dev.grapevine.history.RingWorkload.Owns;
+import dev.grapevine.history.RingWorkload.Replicas;
+import dev.grapevine.history.RingWorkload.Revoking;
+import dev.grapevine.history.RingWorkload.Warning;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Ownership, fencing and failover. */
+final class RingInvariants {
+    static final double CRASH_FAILOVER = 6;
+    private static final double LEAVE_HANDOFF = 0.5;
+    private static final double JOIN_HANDOFF = 1;
+    private static final int MAX_VOTERS = 5;
+    private static final List<String> LEASED = List.of(RingWorkload.LEASED);
+    private static final List<String> OPEN = List.of(RingWorkload.OPEN);
+    private static final List<String> PROMPT = List.of(RingWorkload.LEASED, RingWorkload.OPEN);
+
+    static final List<Invariant> ALL = List.of(
+            new Invariant("single-owner", RingInvariants::singleOwner),
+            new Invariant("crash-failover", RingInvariants::crashFailover),
+            new Invariant("leave-handoff", RingInvariants::leaveHandoff),
+            new Invariant("join-handoff", RingInvariants::joinHandoff),
+            new Invariant("revoked-before-assigned", RingInvariants::revokedBeforeAssigned),
+            new Invariant("every-key-owned", RingInvariants::everyKeyOwned),
+            new Invariant("majority-side-owns", RingInvariants::majoritySideOwns),
+            new Invariant("available-without-quorum", RingInvariants::availableWithoutQuorum),
+            new Invariant("unjoined-owns-nothing", RingInvariants::unjoinedOwnsNothing),
+            new Invariant("only-participants", RingInvariants::onlyParticipants),
+            new Invariant("successor-is-replica", RingInvariants::successorIsReplica));
+
+    private RingInvariants() {}
+
+    private static void singleOwner(History history, Verdict verdict) {
+        for (List<Tenure> tenures : byKey(history, LEASED))
+            for (int i = 1; i < tenures.size(); i++) {
+                Tenure earlier = tenures.get(i - 1);
+                Tenure later = tenures.get(i);
+                verdict.require(earlier.to() <= later.from(), later.gain(), later.subject(),
+                        () -> earlier.owner() + " still owns the key, until " + earlier.to());
+            }
+    }
+
+    private static void crashFailover(History history, Verdict verdict) {
+        for (List<Tenure> tenures : byKey(history, PROMPT))
+            for (Event<Killed> kill : history.events(Killed.class))
+                if (history.isOnlyDisturbance(kill.at(), CRASH_FAILOVER))
+                    requireShortGaps(verdict, tenures, kill.at(), CRASH_FAILOVER, CRASH_FAILOVER);
+    }
+
+    private static void leaveHandoff(History history, Verdict verdict) {
+        for (List<Tenure> tenures : byKey(history, PROMPT))
+            for (Call<Leave> leave : history.calls(Leave.class)) {
+                double seconds = leave.caller.endedAt - leave.invokedAt + LEAVE_HANDOFF;
+                if (!history.isOnlyDisturbance(leave.invokedAt, seconds)) continue;
+                    requireShortGaps(verdict, tenures, leave.invokedAt, seconds, LEAVE_HANDOFF);
+            }
+    }
+
+    private static void joinHandoff(History history, Verdict verdict) {
+        for (List<Tenure> tenures : byKey(history, PROMPT))
+            for (Event<Started> start : history.events(Started.class))
+                if (history.isOnlyDisturbance(start.at(), 4))
+                    requireShortGaps(verdict, tenures, start.at(), 4 - JOIN_HANDOFF, JOIN_HANDOFF);
+    }
+
+    /** Whenever the key loses its owner in a period, another process must own it soon after. */
+    private static void requireShortGaps(Verdict verdict, List<Tenure> tenures, double from, double seconds, double limit) {
+        for (Tenure ended : tenures) {
+            if (ended.to() < from || ended.to() > from + seconds) continue;
+            double next = tenures.stream()
+                    .filter(tenure -> tenure.to() > ended.to())
+                    .mapToDouble(Tenure::from)
+                    .min()
+                    .orElse(Instance.NEVER);
+            verdict.require(next - ended.to() <= limit, ended.gain(), ended.subject(),
+                    () -> "the key has no owner from " + ended.to() + " to " + next);
+        }
+    }
+
+    private static void revokedBeforeAssigned(History history, Verdict verdict) {
+        for (Event<Revoking> revoking : history.events(Revoking.class)) {
+            double until = revoking.fact().until();
+            boolean followsJoinOrLeave = history.events(Disturbance.class).stream()
+                    .anyMatch(cause -> cause.at() <= revoking.at()
+                            && cause.instance() != null
+                            && (cause.at() == cause.instance().startedAt || cause.at() == cause.instance().closingAt)
+                            && history.isOnlyDisturbance(cause.at(), until - cause.at()));
+            if (!followsJoinOrLeave) continue;
+            for (Tenure next : Tenure.of(history, revoking.fact().ring(), revoking.fact().key()))
+                if (next.owner() != revoking.instance() && next.to() > revoking.at())
+                    verdict.require(next.from() >= until - 1e-6, next.gain(), next.subject(),
+                            () -> "the listener of " + revoking.instance() + " runs until " + until);
+        }
+    }
+
+    private static void everyKeyOwned(History history, Verdict verdict) {
+        for (List<Tenure> tenures : byKey(history, PROMPT))
+            for (Event<?> moment : healthyMoments(history)) {
+                double at = moment.at() - 1e-6;
+                long owners = tenures.stream().filter(tenure -> tenure.covers(at)).count();
+                boolean leased = tenures.isEmpty() || tenures.getFirst().subject().contains(RingWorkload.LEASED);
+                boolean stopped = leased && owners == 0 && mayHaveLostVoters(history, at) && warns(history, at);
+                String subject = tenures.isEmpty() ? "Warning" : tenures.getFirst().subject();
+                verdict.require(owners == 1 || stopped, moment, subject, () -> subject + " has " + owners + " owners");
+            }
+    }
+
+    /** Returns the last events of healthy periods. */
+    private static List<Event<?>> healthyMoments(History history) {
+        List<Event<?>> moments = new ArrayList<>(history.events(Calm.class));
+        moments.add(history.events().getLast());
+        moments.removeIf(moment -> !history.isHealthy(moment.at(), moment.at()));
+        return moments;
+    }
+
+    private static void majoritySideOwns(History history, Verdict verdict) {
+        for (Event<Split> split : history.events(Split.class)) {
+            if (!history.isOnlyDisturbance(split.at(), split.fact().seconds() - 1)) continue;
+            long cutOff = split.fact().side().stream().filter(instance -> instance.opensRings).count();
+            if (cutOff > tolerated(history)) continue;
+            double at = split.at() + split.fact().seconds() - 1;
+            for (List<Tenure> tenures : byKey(history, LEASED))
+                if (tenures.stream().anyMatch(tenure -> tenure.covers(split.at())))
+                    verdict.require(
+                            tenures.stream().anyMatch(tenure -> tenure.covers(at) && !split.fact().side().contains(tenure.owner())),
+                            split, tenures.getFirst().subject(), () -> "no owner on the larger side at " + at);
+        }
+    }
+
+    private static void availableWithoutQuorum(History history, Verdict verdict) {
+        for (Event<Split> split : history.events(Split.class)) {
+            if (!history.isOnlyDisturbance(split.at(), split.fact().seconds() - 1)) continue;
+            double at = split.at() + split.fact().seconds() - 1;
+            for (List<Tenure> tenures : byKey(history, OPEN))
+                for (Tenure before : tenures) {
+                    if (!before.covers(split.at())) continue;
+                    boolean side = split.fact().side().contains(before.owner());
+                    verdict.require(
+                            tenures.stream().anyMatch(tenure -> tenure.covers(at) && split.fact().side().contains(tenure.owner()) == side),
+                            split, before.subject(), () -> "no owner on the side of " + before.owner() + " at " + at);
+                }
+        }
+    }
+
+    private static void unjoinedOwnsNothing(History history, Verdict verdict) {
+        if (history.events(Owns.class).isEmpty()) return;
+        for (Event<StartedCutOff> start : history.events(StartedCutOff.class))
+            verdict.require(
+                    history.events(Owns.class).stream()
+                            .noneMatch(owns -> owns.instance() == start.instance() && owns.at() < start.fact().until()),
+                    start, start.instance().toString(), () -> "it owns keys before it has reached a seed");
+    }
+
+    private static void onlyParticipants(History history, Verdict verdict) {
+        for (Event<Replicas> replicas : history.events(Replicas.class))
+            for (Instance instance : history.instances())
+                if (!instance.opensRings)
+                    verdict.require(!replicas.fact().members().contains(instance.name), replicas, instance.name,
+                            () -> instance + " has not opened the ring");
+    }
+
+    private static void successorIsReplica(History history, Verdict verdict) {
+        for (Event<Replicas> replicas : history.events(Replicas.class)) {
+            Instance owner = replicas.instance();
+            double end = Math.min(owner.closingAt, owner.endedAt);
+            List<String> members = replicas.fact().members();
+            if (owner.isRunning() || members.isEmpty() || !members.getFirst().equals(owner.name)) continue;
+            Tenure.of(history, replicas.fact().ring(), replicas.fact().key()).stream()
+                    .filter(tenure -> tenure.from() >= end)
+                    .findFirst()
+                    .filter(next -> history.isOnlyDisturbance(end, next.from() - end))
+                    .ifPresent(next -> verdict.require(members.contains(next.owner().name), next.gain(), next.subject(),
+                            () -> "the replicas were " + members));
+        }
+    }
+
+    /** Returns whether enough participants ended between two healthy moments to have been a majority of the voters. */
+    static boolean mayHaveLostVoters(History history, double until) {
+        int ended = 0;
+        double previous = 0;
+        List<Instance> byEnd = history.instances().stream()
+                .filter(instance -> instance.opensRings && instance.endedAt <= until)
+                .sorted(Comparator.comparingDouble(instance -> instance.endedAt))
+                .toList();
+        for (Instance instance : byEnd) {
+            double since = previous;
+            if (healthyMoments(history).stream().anyMatch(moment -> moment.at() > since && moment.at() <= instance.endedAt))
+                ended = 0;
+            if (++ended > tolerated(history)) return true;
+            previous = instance.endedAt;
+        }
+        return false;
+    }
+
+    /** Returns how many participants can fail without taking a majority of the voters with them. */
+    private static int tolerated(History history) {
+        return (Math.min(history.plan().participants(), MAX_VOTERS) - 1) / 2;
+    }
+
+    private static boolean warns(History history, double at) {
+        Map<Instance, String> latest = new LinkedHashMap<>();
+        for (Event<Warning> warning : history.events(Warning.class))
+            if (warning.at() <= at && warning.instance().endedAt >= at) latest.put(warning.instance(), warning.fact().text());
+        return latest.values().stream().anyMatch(text -> !text.isEmpty());
+    }
+
+    private static List<List<Tenure>> byKey(History history, List<String> rings) {
+        List<List<Tenure>> all = new ArrayList<>();
+        if (history.plan().has(Plan.Feature.RINGS))
+            for (String ring : rings) for (String key : RingWorkload.KEYS) all.add(Tenure.of(history, ring, key));
+        return all;
+    }
+}

@@ -1,0 +1,127 @@
+package dev.grapevine.history;
+
+import dev.grapevine.history.TopicWorkload.Confirmed;
+import dev.grapevine.history.TopicWorkload.Lost;
+import dev.grapevine.history.TopicWorkload.Publish;
+import dev.grapevine.history.TopicWorkload.Published;
+import dev.grapevine.history.TopicWorkload.Received;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Pub/sub. */
+final class TopicInvariants {
+    private static final double PROMPTLY = 2;
+
+    static final List<Invariant> ALL = List.of(
+            new Invariant("no-duplicates", TopicInvariants::noDuplicates),
+            new Invariant("fifo-order", TopicInvariants::fifoOrder),
+            new Invariant("message-or-loss-event", TopicInvariants::messageOrLossEvent),
+            new Invariant("retained-reaches-newcomers", TopicInvariants::retainedReachesNewcomers),
+            new Invariant("receipts-are-true", TopicInvariants::receiptsAreTrue),
+            new Invariant("slow-listener-delays-nobody", TopicInvariants::slowListenerDelaysNobody));
+
+    private record Arrival(Instance instance, String message, boolean slow) {}
+
+    private TopicInvariants() {}
+
+    private static void noDuplicates(History history, Verdict verdict) {
+        Set<Arrival> seen = new HashSet<>();
+        for (Event<Received> received : history.events(Received.class))
+            verdict.require(seen.add(arrival(received)), received, received.fact().message(), () -> "delivered twice");
+    }
+
+    private static void fifoOrder(History history, Verdict verdict) {
+        Map<String, Instance> publishers = new HashMap<>();
+        for (Event<Publish> publish : history.events(Publish.class)) publishers.put(publish.fact().message(), publish.instance());
+        Map<List<Object>, Long> latest = new HashMap<>();
+        for (Event<Received> received : history.events(Received.class)) {
+            Received message = received.fact();
+            if (!message.topic().equals(TopicWorkload.FIFO)) continue;
+            Long before = latest.put(List.of(received.instance(), message.slow(), publishers.get(message.message())), message.sequence());
+            verdict.require(before == null || before < message.sequence(), received, message.message(),
+                    () -> "delivered after sequence " + before);
+        }
+    }
+
+    private static void messageOrLossEvent(History history, Verdict verdict) {
+        Map<Arrival, Double> arrivals = arrivals(history);
+        for (Event<Published> published : surviving(history, arrivals))
+            for (Instance subscriber : history.running()) {
+                if (subscriber.readyAt > published.at()) continue;
+                String message = published.fact().message();
+                boolean received = arrivals.containsKey(new Arrival(subscriber, message, false))
+                        && (!published.fact().topic().equals(TopicWorkload.FIFO) || arrivals.containsKey(new Arrival(subscriber, message, true)));
+                verdict.require(received || isReportedLost(history, subscriber, published), published, message,
+                        () -> subscriber + " got neither the message nor a loss event");
+            }
+    }
+
+    private static void retainedReachesNewcomers(History history, Verdict verdict) {
+        Map<Arrival, Double> arrivals = arrivals(history);
+        for (Event<Published> published : surviving(history, arrivals))
+            for (Instance newcomer : history.running()) {
+                if (newcomer.readyAt <= published.at() || published.fact().topic().equals(TopicWorkload.BRIEF)) continue;
+                String message = published.fact().message();
+                verdict.require(
+                        arrivals.containsKey(new Arrival(newcomer, message, false)) || isReportedLost(history, newcomer, published),
+                        published, message, () -> newcomer + " got neither the message nor a loss event");
+            }
+    }
+
+    private static void receiptsAreTrue(History history, Verdict verdict) {
+        Map<Arrival, Double> arrivals = arrivals(history);
+        for (Event<Confirmed> confirmed : history.events(Confirmed.class))
+            for (String name : confirmed.fact().live()) {
+                String message = confirmed.fact().message();
+                boolean received = history.instances().stream()
+                        .filter(instance -> instance.name.equals(name))
+                        .anyMatch(instance -> arrivals.getOrDefault(new Arrival(instance, message, false), Instance.NEVER) <= confirmed.at());
+                verdict.require(received, confirmed, message, () -> name + " has not received the message");
+            }
+    }
+
+    private static void slowListenerDelaysNobody(History history, Verdict verdict) {
+        Map<Arrival, Double> arrivals = arrivals(history);
+        for (Event<Publish> publish : history.events(Publish.class)) {
+            double deadline = publish.at() + PROMPTLY;
+            if (!history.isHealthy(publish.at(), deadline)) continue;
+            for (Instance subscriber : history.instances()) {
+                if (!subscriber.runsThroughout(publish.at(), deadline)) continue;
+                double at = arrivals.getOrDefault(new Arrival(subscriber, publish.fact().message(), false), Instance.NEVER);
+                verdict.require(at <= deadline, publish, publish.fact().message(), () -> subscriber + " received it at " + at);
+            }
+        }
+    }
+
+    /** Returns the messages that a survivor published or received. Others may have died with their publisher. */
+    private static List<Event<Published>> surviving(History history, Map<Arrival, Double> arrivals) {
+        List<Instance> survivors = history.running();
+        return history.events(Published.class).stream()
+                .filter(published -> published.instance().isRunning()
+                        || survivors.stream().anyMatch(survivor -> arrivals.containsKey(new Arrival(survivor, published.fact().message(), false))))
+                .toList();
+    }
+
+    private static boolean isReportedLost(History history, Instance subscriber, Event<Published> published) {
+        long sequence = published.fact().sequence();
+        return history.events(Lost.class).stream()
+                .filter(loss -> loss.instance() == subscriber && loss.at() >= published.at())
+                .map(Event::fact)
+                .filter(loss -> loss.topic().equals(published.fact().topic()))
+                .anyMatch(loss -> loss.origin().isEmpty()
+                        || loss.origin().equals(published.instance().name) && loss.first() <= sequence && sequence <= loss.last());
+    }
+
+    private static Map<Arrival, Double> arrivals(History history) {
+        Map<Arrival, Double> arrivals = new HashMap<>();
+        for (Event<Received> received : history.events(Received.class)) arrivals.putIfAbsent(arrival(received), received.at());
+        return arrivals;
+    }
+
+    private static Arrival arrival(Event<Received> received) {
+        return new Arrival(received.instance(), received.fact().message(), received.fact().slow());
+    }
+}

@@ -1,0 +1,107 @@
+package dev.grapevine.history;
+
+import dev.grapevine.Topic;
+import dev.grapevine.core.Guarantee;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** Publishes unique messages. Every process has a quick subscriber on each topic, and one that may be slow. */
+final class TopicWorkload implements Workload {
+    /** Retained for longer than the run. */
+    static final String RELIABLE = "reliable";
+
+    /** Retained for longer than the run, and ordered. */
+    static final String FIFO = "fifo";
+
+    /** Retained for less than a partition lasts. */
+    static final String BRIEF = "brief";
+
+    private static final List<String> TOPICS = List.of(RELIABLE, FIFO, BRIEF);
+    private static final double RECEIPT_TIMEOUT = 30;
+
+    record Publish(String topic, String message, int bytes) {}
+
+    record Published(String topic, String message, long sequence) {}
+
+    record Received(String topic, String message, long sequence, boolean slow) {}
+
+    record Lost(String topic, String origin, long first, long last) {}
+
+    record AwaitReceipts(String message, double timeout) implements History.Timed {}
+
+    /** All receipts have arrived. The publisher listed these members as live both before and after the wait. */
+    record Confirmed(String message, List<String> live) {}
+
+    private final Cluster cluster;
+    private final History history;
+    private int messages;
+
+    TopicWorkload(Cluster cluster) {
+        this.cluster = cluster;
+        this.history = cluster.history;
+    }
+
+    @Override
+    public void open(Instance instance) {
+        for (String name : TOPICS) {
+            Topic topic = instance.node.topic(name);
+            topic.subscribe(message -> received(instance, name, message, false));
+            topic.onLost(loss -> history.add(instance, new Lost(name, loss.origin(), loss.first(), loss.last())));
+        }
+        instance.node.topic(FIFO).subscribe(message -> {
+            cluster.blockIfSlow(instance);
+            received(instance, FIFO, message, true);
+        });
+    }
+
+    private void received(Instance instance, String topic, Topic.Message message, boolean slow) {
+        history.add(instance, new Received(topic, StateWorkload.label(message.bytes()), message.sequence(), slow));
+    }
+
+    @Override
+    public void step(Instance instance) {
+        if (cluster.random.nextBoolean()) return;
+        publish(instance, cluster.pick(TOPICS), cluster.random.nextInt(15) == 0 ? 20_000 : 0);
+    }
+
+    @Override
+    public void beforeEnd(Instance instance) {
+        String topic = cluster.pick(TOPICS);
+        publish(instance, topic, cluster.random.nextBoolean() ? 20_000 : 0);
+        publish(instance, topic, 0);
+    }
+
+    private void publish(Instance instance, String name, int bytes) {
+        Topic topic = instance.node
+                .topic(name)
+                .withGuarantee(name.equals(FIFO) ? Guarantee.FIFO : Guarantee.RELIABLE)
+                .withRetention(name.equals(BRIEF) ? Duration.ofSeconds(5) : Duration.ofHours(12));
+        String message = "m" + messages++;
+        byte[] payload = Arrays.copyOf(message.getBytes(StandardCharsets.UTF_8), message.length() + bytes);
+        history.call(instance, new Publish(name, message, bytes), () -> topic.publish(payload).thenApply(Sent::new))
+                .thenAccept(sent -> {
+                    history.add(instance, new Published(name, message, sent.publication().sequence()));
+                    if (name.equals(RELIABLE)) awaitReceipts(instance, message, sent.publication());
+                });
+    }
+
+    private void awaitReceipts(Instance instance, String message, Topic.Publication publication) {
+        List<String> live = new ArrayList<>(Cluster.liveMembers(instance));
+        history.call(instance, new AwaitReceipts(message, RECEIPT_TIMEOUT), publication::deliveredToAll)
+                .thenRun(() -> {
+                    live.retainAll(Cluster.liveMembers(instance));
+                    history.add(instance, new Confirmed(message, live));
+                });
+    }
+
+    /** Keeps the identity hash of a publication out of the history, which is the same in every run of a seed. */
+    private record Sent(Topic.Publication publication) {
+        @Override
+        public String toString() {
+            return "";
+        }
+    }
+}
