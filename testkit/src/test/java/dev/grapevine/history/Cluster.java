@@ -160,9 +160,8 @@ final class Cluster implements AutoCloseable {
     private Grapevine.Builder builder(int host) {
         bootingHost = host;
         Pod pod = pods.get(host);
-        Grapevine.Builder builder = Grapevine.builder(pod.name())
-                .seeds(SERVICE + ":7946")
-                .stateBytesPerSecond(plan.stateBytesPerSecond());
+        Grapevine.Builder builder =
+                Grapevine.builder(pod.name()).seeds(SERVICE + ":7946").stateBytesPerSecond(plan.stateBytesPerSecond());
         if (plan.zones() > 0) builder.tags(Map.of("zone", "zone" + host % plan.zones()));
         if (disks != null) builder.dataDirectory(disks.resolve("disk" + pod.disk()));
         return builder;
@@ -170,7 +169,12 @@ final class Cluster implements AutoCloseable {
 
     /** Keeps the seed's DNS record current, like a headless service. */
     private void publishAddresses() {
-        network().setDnsRecord(SERVICE, history.running().stream().map(instance -> host(instance).address()).toList());
+        network()
+                .setDnsRecord(
+                        SERVICE,
+                        history.running().stream()
+                                .map(instance -> host(instance).address())
+                                .toList());
     }
 
     private Grapevine open(Grapevine node) {
@@ -249,8 +253,10 @@ final class Cluster implements AutoCloseable {
     /** Records whether the cluster is calm, and each member's generation. */
     void inspect(Map<Instance, Long> generations) {
         List<Instance> running = history.running();
-        List<String> expected = running.stream().map(instance -> instance.name).sorted().toList();
-        setCalm(!hasFaults() && running.stream().allMatch(instance -> liveMembers(instance).equals(expected)));
+        List<String> expected =
+                running.stream().map(instance -> instance.name).sorted().toList();
+        setCalm(!hasFaults()
+                && running.stream().allMatch(instance -> liveMembers(instance).equals(expected)));
         for (Instance instance : running)
             instance.node.member(instance.name).map(Member::generation).ifPresent(generation -> {
                 if (!generation.equals(generations.put(instance, generation)))
@@ -259,7 +265,10 @@ final class Cluster implements AutoCloseable {
     }
 
     static List<String> liveMembers(Instance instance) {
-        return instance.node.members().stream().filter(Member::isLive).map(Member::name).toList();
+        return instance.node.members().stream()
+                .filter(Member::isLive)
+                .map(Member::name)
+                .toList();
     }
 
     private void setCalm(boolean now) {
@@ -298,10 +307,12 @@ final class Cluster implements AutoCloseable {
 
     /** Runs an action after every step of the simulation. */
     void afterEveryStep(Runnable action) {
-        after(0, () -> simulated.always("sampling", Duration.ofDays(1), () -> {
-            action.run();
-            return true;
-        }));
+        after(
+                0,
+                () -> simulated.always("sampling", Duration.ofDays(1), () -> {
+                    action.run();
+                    return true;
+                }));
     }
 
     void sleep(double seconds) {

@@ -45,7 +45,11 @@ final class LifecycleInvariants {
 
     private static void noFalseFailure(History history, Verdict verdict) {
         for (Event<DeclaredFailed> failure : history.events(DeclaredFailed.class))
-            verdict.require(!history.isHealthy(failure.at(), failure.at()), failure, failure.fact().member(), () -> "nothing was wrong");
+            verdict.require(
+                    !history.isHealthy(failure.at(), failure.at()),
+                    failure,
+                    failure.fact().member(),
+                    () -> "nothing was wrong");
     }
 
     private static void stableGeneration(History history, Verdict verdict) {
@@ -53,10 +57,12 @@ final class LifecycleInvariants {
         for (Event<Generation> event : history.events(Generation.class)) {
             Instance instance = event.instance();
             Long before = current.put(instance, event.fact().generation());
-            boolean hadToOvertake = before != null && history.instances().stream()
-                    .filter(other -> other.id < instance.id && other.name.equals(instance.name))
-                    .anyMatch(other -> current.getOrDefault(other, Long.MAX_VALUE) >= before);
-            verdict.require(before == null || hadToOvertake, event, instance.name, () -> "its generation was " + before);
+            boolean hadToOvertake = before != null
+                    && history.instances().stream()
+                            .filter(other -> other.id < instance.id && other.name.equals(instance.name))
+                            .anyMatch(other -> current.getOrDefault(other, Long.MAX_VALUE) >= before);
+            verdict.require(
+                    before == null || hadToOvertake, event, instance.name, () -> "its generation was " + before);
         }
     }
 
@@ -69,20 +75,26 @@ final class LifecycleInvariants {
     private static void newcomersBecomeReady(History history, Verdict verdict) {
         for (Call<InitialSync> sync : history.calls(InitialSync.class)) {
             double end = Math.min(sync.endedAt, sync.invokedAt + sync.operation.timeout());
-            if (history.isHealthy(sync.invokedAt, end) || history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
+            if (history.isHealthy(sync.invokedAt, end)
+                    || history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
                 verdict.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
         }
         for (Event<Started> start : history.events(Started.class))
             if (start.instance().isRunning() && history.isHealthy(history.end() - Cluster.SYNC_TIMEOUT, history.end()))
-                verdict.require(start.instance().isReady(), start, start.instance().name, () -> "it never became ready");
+                verdict.require(
+                        start.instance().isReady(), start, start.instance().name, () -> "it never became ready");
     }
 
     private static void waitsEnd(History history, Verdict verdict) {
         for (Call<History.Timed> wait : history.calls(History.Timed.class)) {
-            double deadline = wait.invokedAt + wait.operation.timeout() + SLACK + history.frozenAfter(wait.caller, wait.invokedAt);
+            double deadline = wait.invokedAt
+                    + wait.operation.timeout()
+                    + SLACK
+                    + history.frozenAfter(wait.caller, wait.invokedAt);
             boolean wasKilled = wait.caller.closingAt == Instance.NEVER && wait.caller.endedAt <= deadline;
             if (!wasKilled && deadline <= history.end())
-                verdict.require(wait.endedAt <= deadline, wait.invocation, wait.caller.name, () -> "ended at " + wait.endedAt);
+                verdict.require(
+                        wait.endedAt <= deadline, wait.invocation, wait.caller.name, () -> "ended at " + wait.endedAt);
         }
     }
 
@@ -90,16 +102,24 @@ final class LifecycleInvariants {
         for (Call<Leave> leave : history.calls(Leave.class)) {
             Instance leaver = leave.caller;
             Set<String> handedOver = new HashSet<>();
-            for (Event<Saw> saw : history.events(Saw.class)) if (saw.instance() != leaver) handedOver.add(saw.fact().key());
+            for (Event<Saw> saw : history.events(Saw.class))
+                if (saw.instance() != leaver) handedOver.add(saw.fact().key());
             for (Event<Received> received : history.events(Received.class))
-                if (received.instance() != leaver) handedOver.add(received.fact().message());
+                if (received.instance() != leaver)
+                    handedOver.add(received.fact().message());
             for (Call<Append> append : history.calls(Append.class))
                 if (append.caller == leaver && append.succeeded())
-                    verdict.require(handedOver.contains(append.operation.key()), append.invocation, append.operation.key(),
+                    verdict.require(
+                            handedOver.contains(append.operation.key()),
+                            append.invocation,
+                            append.operation.key(),
                             () -> "no other member got it, and leave() " + leave.outcome());
             for (Event<Published> published : history.events(Published.class))
                 if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE))
-                    verdict.require(handedOver.contains(published.fact().message()), published, published.fact().message(),
+                    verdict.require(
+                            handedOver.contains(published.fact().message()),
+                            published,
+                            published.fact().message(),
                             () -> "no other member got it, and leave() " + leave.outcome());
         }
     }

@@ -81,7 +81,10 @@ final class Nemesis {
             }
             case 2 -> {
                 cluster.add(true);
-                cluster.sleep(4);
+                for (int i = 0; i < 10 * RingInvariants.JOIN_SECONDS; i++) {
+                    cluster.workloads().forEach(workload -> workload.duringJoin(victim));
+                    cluster.sleep(0.1);
+                }
             }
             default -> split();
         }
@@ -146,15 +149,25 @@ final class Nemesis {
         BitSet far = random.nextInt(3) == 0 ? hosts(List.of(other)) : allBut(near);
         String peers = far.cardinality() == 1 ? other.toString() : "the others";
         if (random.nextBoolean())
-            block(new Partition.OneWay(near, far), Partition.Scope.ALL, "nothing from " + side + " to " + peers, seconds);
-        else block(new Partition.OneWay(far, near), Partition.Scope.ALL, "nothing from " + peers + " to " + side, seconds);
+            block(
+                    new Partition.OneWay(near, far),
+                    Partition.Scope.ALL,
+                    "nothing from " + side + " to " + peers,
+                    seconds);
+        else
+            block(
+                    new Partition.OneWay(far, near),
+                    Partition.Scope.ALL,
+                    "nothing from " + peers + " to " + side,
+                    seconds);
     }
 
     private void flap(Partition apart, List<Instance> side, double seconds) {
         long onMillis = random.nextLong(100, 6000);
         long offMillis = random.nextLong(100, 6000);
         block(
-                new Partition.FlipFlop(apart, cluster.simulation().nowNanos(), onMillis * 1_000_000, offMillis * 1_000_000),
+                new Partition.FlipFlop(
+                        apart, cluster.simulation().nowNanos(), onMillis * 1_000_000, offMillis * 1_000_000),
                 Partition.Scope.ALL,
                 side + " flap: " + onMillis + " ms cut off, " + offMillis + " ms connected",
                 seconds);
@@ -167,14 +180,23 @@ final class Nemesis {
         switch (random.nextInt(3)) {
             case 0 -> {
                 cluster.simulation().setInboundLoss(host, loss);
-                lasting(victim, percent + " % inbound loss", seconds, () -> cluster.simulation().setInboundLoss(host, Loss.NONE));
+                lasting(
+                        victim,
+                        percent + " % inbound loss",
+                        seconds,
+                        () -> cluster.simulation().setInboundLoss(host, Loss.NONE));
             }
             case 1 -> {
                 cluster.simulation().setOutboundLoss(host, loss);
-                lasting(victim, percent + " % outbound loss", seconds, () -> cluster.simulation().setOutboundLoss(host, Loss.NONE));
+                lasting(
+                        victim,
+                        percent + " % outbound loss",
+                        seconds,
+                        () -> cluster.simulation().setOutboundLoss(host, Loss.NONE));
             }
             default -> {
-                cluster.network().link(Link.LAN.loss(percent / 150.0).duplicate(0.1).reorder(0.2, 800_000_000));
+                cluster.network()
+                        .link(Link.LAN.loss(percent / 150.0).duplicate(0.1).reorder(0.2, 800_000_000));
                 String description = percent * 2 / 3 + " % loss on all links, with copies and delays";
                 lasting(null, description, seconds, () -> cluster.network().link(Link.LAN));
             }
@@ -231,7 +253,11 @@ final class Nemesis {
         if (!kill(victim)) return;
         int restarts = random.nextInt(2, 7);
         if (witness != victim)
-            block(Partition.isolate(hosts(List.of(witness))), Partition.Scope.ALL, "partition of " + witness, 3.0 * restarts);
+            block(
+                    Partition.isolate(hosts(List.of(witness))),
+                    Partition.Scope.ALL,
+                    "partition of " + witness,
+                    3.0 * restarts);
         Instance current = cluster.restart(victim, false);
         for (int i = 0; i < restarts; i++) {
             cluster.sleep(random.nextDouble(0.5, 4));
@@ -247,11 +273,14 @@ final class Nemesis {
         int surge = Math.min(random.nextBoolean() ? 1 : random.nextInt(1, old.size() + 1), 6);
         for (int first = 0; first < old.size(); first += surge) {
             List<Instance> batch = old.subList(first, Math.min(first + surge, old.size()));
-            List<Instance> fresh = batch.stream().map(instance -> cluster.add(instance.opensRings)).toList();
+            List<Instance> fresh = batch.stream()
+                    .map(instance -> cluster.add(instance.opensRings))
+                    .toList();
             if (!cluster.runUntil(() -> fresh.stream().allMatch(Instance::isReady), 40)) break;
             batch.forEach(instance -> inBackground(() -> stop(instance)));
             cluster.sleep(0.01);
-            cluster.runUntil(() -> batch.stream().noneMatch(instance -> doomed.contains(instance) && instance.isRunning()), 120);
+            cluster.runUntil(
+                    () -> batch.stream().noneMatch(instance -> doomed.contains(instance) && instance.isRunning()), 120);
         }
         deploying = false;
     }
@@ -268,10 +297,11 @@ final class Nemesis {
                 history.add(first, new StartedCutOff(history.now() + seconds));
                 cutOff.run();
             }
-            case 1 -> inBackground(() -> {
-                cluster.sleep(random.nextDouble(1.5));
-                cutOff.run();
-            });
+            case 1 ->
+                inBackground(() -> {
+                    cluster.sleep(random.nextDouble(1.5));
+                    cutOff.run();
+                });
             default -> {}
         }
         for (int more = random.nextInt(room); more > 0; more--) {
@@ -343,7 +373,8 @@ final class Nemesis {
     private List<Instance> someOf(List<Instance> candidates) {
         List<Instance> shuffled = new ArrayList<>(candidates);
         Collections.shuffle(shuffled, random);
-        return List.copyOf(shuffled.subList(0, random.nextBoolean() ? 1 : 1 + random.nextInt(Math.max(1, shuffled.size() / 2))));
+        return List.copyOf(shuffled.subList(
+                0, random.nextBoolean() ? 1 : 1 + random.nextInt(Math.max(1, shuffled.size() / 2))));
     }
 
     private static BitSet hosts(List<Instance> instances) {

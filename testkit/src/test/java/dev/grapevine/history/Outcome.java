@@ -38,7 +38,8 @@ record Outcome(long seed, Set<String> applied, Map<String, String> violations) {
         for (Invariant invariant : Invariant.ALL) {
             Verdict verdict = invariant.judge(history);
             if (verdict.applied()) outcome.applied.add(invariant.name());
-            if (verdict.isViolated()) outcome.report(invariant.name(), verdict.message(), verdict.slice(history), history);
+            if (verdict.isViolated())
+                outcome.report(invariant.name(), verdict.message(), verdict.slice(history), history);
         }
         return outcome;
     }

@@ -20,9 +20,13 @@ import java.util.Map;
 /** Ownership, fencing and failover. */
 final class RingInvariants {
     static final double CRASH_FAILOVER = 6;
+
+    /** How long the effects of a join are watched. */
+    static final double JOIN_SECONDS = 7;
+
     private static final double LEAVE_HANDOFF = 0.5;
     private static final double JOIN_HANDOFF = 1;
-    private static final int MAX_VOTERS = 5;
+
     private static final List<String> LEASED = List.of(RingWorkload.LEASED);
     private static final List<String> OPEN = List.of(RingWorkload.OPEN);
     private static final List<String> PROMPT = List.of(RingWorkload.LEASED, RingWorkload.OPEN);
@@ -47,7 +51,10 @@ final class RingInvariants {
             for (int i = 1; i < tenures.size(); i++) {
                 Tenure earlier = tenures.get(i - 1);
                 Tenure later = tenures.get(i);
-                verdict.require(earlier.to() <= later.from(), later.gain(), later.subject(),
+                verdict.require(
+                        earlier.to() <= later.from(),
+                        later.gain(),
+                        later.subject(),
                         () -> earlier.owner() + " still owns the key, until " + earlier.to());
             }
     }
@@ -64,19 +71,20 @@ final class RingInvariants {
             for (Call<Leave> leave : history.calls(Leave.class)) {
                 double seconds = leave.caller.endedAt - leave.invokedAt + LEAVE_HANDOFF;
                 if (!history.isOnlyDisturbance(leave.invokedAt, seconds)) continue;
-                    requireShortGaps(verdict, tenures, leave.invokedAt, seconds, LEAVE_HANDOFF);
+                requireShortGaps(verdict, tenures, leave.invokedAt, seconds, LEAVE_HANDOFF);
             }
     }
 
     private static void joinHandoff(History history, Verdict verdict) {
         for (List<Tenure> tenures : byKey(history, PROMPT))
             for (Event<Started> start : history.events(Started.class))
-                if (history.isOnlyDisturbance(start.at(), 4))
-                    requireShortGaps(verdict, tenures, start.at(), 4 - JOIN_HANDOFF, JOIN_HANDOFF);
+                if (history.isOnlyDisturbance(start.at(), JOIN_SECONDS))
+                    requireShortGaps(verdict, tenures, start.at(), JOIN_SECONDS - JOIN_HANDOFF, JOIN_HANDOFF);
     }
 
     /** Whenever the key loses its owner in a period, another process must own it soon after. */
-    private static void requireShortGaps(Verdict verdict, List<Tenure> tenures, double from, double seconds, double limit) {
+    private static void requireShortGaps(
+            Verdict verdict, List<Tenure> tenures, double from, double seconds, double limit) {
         for (Tenure ended : tenures) {
             if (ended.to() < from || ended.to() > from + seconds) continue;
             double next = tenures.stream()
@@ -84,7 +92,10 @@ final class RingInvariants {
                     .mapToDouble(Tenure::from)
                     .min()
                     .orElse(Instance.NEVER);
-            verdict.require(next - ended.to() <= limit, ended.gain(), ended.subject(),
+            verdict.require(
+                    next - ended.to() <= limit,
+                    ended.gain(),
+                    ended.subject(),
                     () -> "the key has no owner from " + ended.to() + " to " + next);
         }
     }
@@ -98,9 +109,13 @@ final class RingInvariants {
                             && (cause.at() == cause.instance().startedAt || cause.at() == cause.instance().closingAt)
                             && history.isOnlyDisturbance(cause.at(), until - cause.at()));
             if (!followsJoinOrLeave) continue;
-            for (Tenure next : Tenure.of(history, revoking.fact().ring(), revoking.fact().key()))
+            for (Tenure next :
+                    Tenure.of(history, revoking.fact().ring(), revoking.fact().key()))
                 if (next.owner() != revoking.instance() && next.to() > revoking.at())
-                    verdict.require(next.from() >= until - 1e-6, next.gain(), next.subject(),
+                    verdict.require(
+                            next.from() >= until - 1e-6,
+                            next.gain(),
+                            next.subject(),
                             () -> "the listener of " + revoking.instance() + " runs until " + until);
         }
     }
@@ -109,10 +124,13 @@ final class RingInvariants {
         for (List<Tenure> tenures : byKey(history, PROMPT))
             for (Event<?> moment : healthyMoments(history)) {
                 double at = moment.at() - 1e-6;
-                long owners = tenures.stream().filter(tenure -> tenure.covers(at)).count();
-                boolean leased = tenures.isEmpty() || tenures.getFirst().subject().contains(RingWorkload.LEASED);
+                long owners =
+                        tenures.stream().filter(tenure -> tenure.covers(at)).count();
+                boolean leased =
+                        tenures.isEmpty() || tenures.getFirst().subject().contains(RingWorkload.LEASED);
                 boolean stopped = leased && owners == 0 && mayHaveLostVoters(history, at) && warns(history, at);
-                String subject = tenures.isEmpty() ? "Warning" : tenures.getFirst().subject();
+                String subject =
+                        tenures.isEmpty() ? "Warning" : tenures.getFirst().subject();
                 verdict.require(owners == 1 || stopped, moment, subject, () -> subject + " has " + owners + " owners");
             }
     }
@@ -128,14 +146,20 @@ final class RingInvariants {
     private static void majoritySideOwns(History history, Verdict verdict) {
         for (Event<Split> split : history.events(Split.class)) {
             if (!history.isOnlyDisturbance(split.at(), split.fact().seconds() - 1)) continue;
-            long cutOff = split.fact().side().stream().filter(instance -> instance.opensRings).count();
+            long cutOff = split.fact().side().stream()
+                    .filter(instance -> instance.opensRings)
+                    .count();
             if (cutOff > tolerated(history)) continue;
             double at = split.at() + split.fact().seconds() - 1;
             for (List<Tenure> tenures : byKey(history, LEASED))
                 if (tenures.stream().anyMatch(tenure -> tenure.covers(split.at())))
                     verdict.require(
-                            tenures.stream().anyMatch(tenure -> tenure.covers(at) && !split.fact().side().contains(tenure.owner())),
-                            split, tenures.getFirst().subject(), () -> "no owner on the larger side at " + at);
+                            tenures.stream()
+                                    .anyMatch(tenure -> tenure.covers(at)
+                                            && !split.fact().side().contains(tenure.owner())),
+                            split,
+                            tenures.getFirst().subject(),
+                            () -> "no owner on the larger side at " + at);
         }
     }
 
@@ -148,8 +172,12 @@ final class RingInvariants {
                     if (!before.covers(split.at())) continue;
                     boolean side = split.fact().side().contains(before.owner());
                     verdict.require(
-                            tenures.stream().anyMatch(tenure -> tenure.covers(at) && split.fact().side().contains(tenure.owner()) == side),
-                            split, before.subject(), () -> "no owner on the side of " + before.owner() + " at " + at);
+                            tenures.stream()
+                                    .anyMatch(tenure -> tenure.covers(at)
+                                            && split.fact().side().contains(tenure.owner()) == side),
+                            split,
+                            before.subject(),
+                            () -> "no owner on the side of " + before.owner() + " at " + at);
                 }
         }
     }
@@ -159,15 +187,21 @@ final class RingInvariants {
         for (Event<StartedCutOff> start : history.events(StartedCutOff.class))
             verdict.require(
                     history.events(Owns.class).stream()
-                            .noneMatch(owns -> owns.instance() == start.instance() && owns.at() < start.fact().until()),
-                    start, start.instance().toString(), () -> "it owns keys before it has reached a seed");
+                            .noneMatch(owns -> owns.instance() == start.instance()
+                                    && owns.at() < start.fact().until()),
+                    start,
+                    start.instance().toString(),
+                    () -> "it owns keys before it has reached a seed");
     }
 
     private static void onlyParticipants(History history, Verdict verdict) {
         for (Event<Replicas> replicas : history.events(Replicas.class))
             for (Instance instance : history.instances())
                 if (!instance.opensRings)
-                    verdict.require(!replicas.fact().members().contains(instance.name), replicas, instance.name,
+                    verdict.require(
+                            !replicas.fact().members().contains(instance.name),
+                            replicas,
+                            instance.name,
                             () -> instance + " has not opened the ring");
     }
 
@@ -181,7 +215,10 @@ final class RingInvariants {
                     .filter(tenure -> tenure.from() >= end)
                     .findFirst()
                     .filter(next -> history.isOnlyDisturbance(end, next.from() - end))
-                    .ifPresent(next -> verdict.require(members.contains(next.owner().name), next.gain(), next.subject(),
+                    .ifPresent(next -> verdict.require(
+                            members.contains(next.owner().name),
+                            next.gain(),
+                            next.subject(),
                             () -> "the replicas were " + members));
         }
     }
@@ -196,8 +233,8 @@ final class RingInvariants {
                 .toList();
         for (Instance instance : byEnd) {
             double since = previous;
-            if (healthyMoments(history).stream().anyMatch(moment -> moment.at() > since && moment.at() <= instance.endedAt))
-                ended = 0;
+            if (healthyMoments(history).stream()
+                    .anyMatch(moment -> moment.at() > since && moment.at() <= instance.endedAt)) ended = 0;
             if (++ended > tolerated(history)) return true;
             previous = instance.endedAt;
         }
@@ -206,13 +243,14 @@ final class RingInvariants {
 
     /** Returns how many participants can fail without taking a majority of the voters with them. */
     private static int tolerated(History history) {
-        return (Math.min(history.plan().participants(), MAX_VOTERS) - 1) / 2;
+        return (history.plan().participants() - 1) / 2;
     }
 
     private static boolean warns(History history, double at) {
         Map<Instance, String> latest = new LinkedHashMap<>();
         for (Event<Warning> warning : history.events(Warning.class))
-            if (warning.at() <= at && warning.instance().endedAt >= at) latest.put(warning.instance(), warning.fact().text());
+            if (warning.at() <= at && warning.instance().endedAt >= at)
+                latest.put(warning.instance(), warning.fact().text());
         return latest.values().stream().anyMatch(text -> !text.isEmpty());
     }
 

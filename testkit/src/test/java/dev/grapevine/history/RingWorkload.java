@@ -97,7 +97,9 @@ final class RingWorkload implements Workload {
         if (!instance.opensRings) return;
         for (String ring : List.of(LEASED, OPEN))
             for (String key : KEYS)
-                cluster.history.add(instance, new Replicas(ring, key, instance.node.ring(ring).owners(key, 2)));
+                cluster.history.add(
+                        instance,
+                        new Replicas(ring, key, instance.node.ring(ring).owners(key, 2)));
     }
 
     @Override

@@ -37,7 +37,11 @@ final class RpcInvariants {
     private static void atMostOnce(History history, Verdict verdict) {
         Map<String, List<Event<Handled>>> handled = handled(history);
         for (Event<Ask> ask : history.events(Ask.class))
-            verdict.require(handled.getOrDefault(ask.fact().request(), List.of()).size() <= 1, ask, ask.fact().request(), () -> "handled twice");
+            verdict.require(
+                    handled.getOrDefault(ask.fact().request(), List.of()).size() <= 1,
+                    ask,
+                    ask.fact().request(),
+                    () -> "handled twice");
     }
 
     private static void requestsInOrder(History history, Verdict verdict) {
@@ -47,7 +51,11 @@ final class RpcInvariants {
             if (ask.fact().chained()) continue;
             for (Event<Handled> now : handled.getOrDefault(ask.fact().request(), List.of())) {
                 Event<Handled> before = latest.put(List.of(ask.instance(), now.instance()), now);
-                verdict.require(before == null || before.fact().turn() < now.fact().turn(), now, ask.fact().request(), () -> "it overtook\n" + before);
+                verdict.require(
+                        before == null || before.fact().turn() < now.fact().turn(),
+                        now,
+                        ask.fact().request(),
+                        () -> "it overtook\n" + before);
             }
         }
     }
@@ -65,15 +73,23 @@ final class RpcInvariants {
     private static void notHandledIsTrue(History history, Verdict verdict) {
         Map<String, List<Event<Handled>>> handled = handled(history);
         forAllRequests(history, (request, call) -> {
-            if (call.error instanceof RejectedException || call.error instanceof RpcException e && NOT_HANDLED.contains(e.reason()))
-                verdict.require(!handled.containsKey(request), call.invocation, request, () -> "it was handled, but " + call.outcome());
+            if (call.error instanceof RejectedException
+                    || call.error instanceof RpcException e && NOT_HANDLED.contains(e.reason()))
+                verdict.require(
+                        !handled.containsKey(request),
+                        call.invocation,
+                        request,
+                        () -> "it was handled, but " + call.outcome());
         });
     }
 
     private static void requestsReachParticipants(History history, Verdict verdict) {
         for (Call<AskOwner> call : history.calls(AskOwner.class))
-            verdict.require(!(call.error instanceof RpcException e && e.reason() == RpcException.Reason.NO_HANDLER),
-                    call.invocation, call.operation.request(), call::outcome);
+            verdict.require(
+                    !(call.error instanceof RpcException e && e.reason() == RpcException.Reason.NO_HANDLER),
+                    call.invocation,
+                    call.operation.request(),
+                    call::outcome);
     }
 
     private static void answered(History history, Verdict verdict, boolean chains) {
@@ -83,10 +99,14 @@ final class RpcInvariants {
             // A caller's own flood may delay it, and a chain has callers at both ends.
             boolean floods = history.events(Flood.class).stream()
                     .anyMatch(flood -> Math.abs(flood.at() - call.invokedAt) < 2 * RpcWorkload.TIMEOUT
-                            && (flood.instance() == call.caller || chains && flood.instance().name.equals(call.operation.member())));
+                            && (flood.instance() == call.caller
+                                    || chains && flood.instance().name.equals(call.operation.member())));
             if (!floods)
-                verdict.require(call.succeeded() && call.endedAt - call.invokedAt <= PATIENCE, call.invocation,
-                        call.operation.request(), () -> call.outcome() + " at " + call.endedAt);
+                verdict.require(
+                        call.succeeded() && call.endedAt - call.invokedAt <= PATIENCE,
+                        call.invocation,
+                        call.operation.request(),
+                        () -> call.outcome() + " at " + call.endedAt);
         }
     }
 
@@ -96,6 +116,7 @@ final class RpcInvariants {
     }
 
     private static Map<String, List<Event<Handled>>> handled(History history) {
-        return history.events(Handled.class).stream().collect(Collectors.groupingBy(event -> event.fact().request()));
+        return history.events(Handled.class).stream()
+                .collect(Collectors.groupingBy(event -> event.fact().request()));
     }
 }

@@ -25,6 +25,7 @@ final class RpcWorkload implements Workload {
 
     private final Cluster cluster;
     private final History history;
+    private final boolean chains;
     private boolean mayFlood;
     private int requests;
     private int turns;
@@ -32,7 +33,8 @@ final class RpcWorkload implements Workload {
     RpcWorkload(Cluster cluster) {
         this.cluster = cluster;
         this.history = cluster.history;
-        this.mayFlood = cluster.random.nextInt(10) == 0;
+        this.chains = cluster.random.nextBoolean();
+        this.mayFlood = cluster.random.nextInt(12) == 0;
     }
 
     @Override
@@ -52,19 +54,24 @@ final class RpcWorkload implements Workload {
         String[] parts = request.asString().split(" ", -1);
         history.add(instance, new Handled(parts[0], turns++));
         int hops = Integer.parseInt(parts[1]);
-        if (hops > 0) ask(instance, request.sender(), hops - 1, true).exceptionally(error -> null).join();
+        if (hops > 0)
+            ask(instance, request.sender(), hops - 1, true)
+                    .exceptionally(error -> null)
+                    .join();
         request.respond(parts[0]);
     }
 
     @Override
     public void step(Instance instance) {
         RandomGenerator random = cluster.random;
-        String member = cluster.pick(Cluster.liveMembers(instance).isEmpty() ? List.of(instance.name) : Cluster.liveMembers(instance));
+        List<String> live = Cluster.liveMembers(instance);
+        if (live.isEmpty()) return;
+        String member = cluster.pick(live);
         if (mayFlood && history.isHealthy(history.now(), history.now()) && !member.equals(instance.name)) {
             flood(instance, member);
         } else if (instance.opensRings && cluster.plan.has(Plan.Feature.RINGS) && random.nextBoolean()) {
             askOwner(instance, random.nextBoolean() ? RingWorkload.LEASED : RingWorkload.OPEN);
-        } else if (random.nextInt(10) == 0) {
+        } else if (chains && random.nextInt(10) == 0) {
             ask(instance, member, random.nextInt(1, 4), false);
         } else {
             for (int i = random.nextInt(3); i > 0; i--) ask(instance, member, 0, false);
@@ -74,20 +81,27 @@ final class RpcWorkload implements Workload {
     private CompletableFuture<Response> ask(Instance instance, String member, int hops, boolean chained) {
         String request = "q" + requests++;
         String padding = cluster.random.nextInt(20) == 0 ? "x".repeat(5000) : "";
-        return history.call(instance, new Ask(request, member, hops, chained, TIMEOUT),
-                () -> instance.node.rpc().request(member, "echo", request + " " + hops + " " + padding, Cluster.duration(TIMEOUT)));
+        return history.call(
+                instance,
+                new Ask(request, member, hops, chained, TIMEOUT),
+                () -> instance.node
+                        .rpc()
+                        .request(member, "echo", request + " " + hops + " " + padding, Cluster.duration(TIMEOUT)));
     }
 
     private void askOwner(Instance instance, String ring) {
         String request = "q" + requests++;
         String key = cluster.pick(RingWorkload.KEYS);
-        history.call(instance, new AskOwner(request, ring, key, OWNER_TIMEOUT),
+        history.call(
+                instance,
+                new AskOwner(request, ring, key, OWNER_TIMEOUT),
                 () -> instance.node.rpc().requestOwner(ring, key, request, Cluster.duration(OWNER_TIMEOUT)));
     }
 
     private void flood(Instance instance, String member) {
         mayFlood = false;
         history.add(instance, new Flood(member));
-        for (int i = 0; i < FLOOD_REQUESTS; i++) instance.node.rpc().request(member, "slow", "", Cluster.duration(TIMEOUT));
+        for (int i = 0; i < FLOOD_REQUESTS; i++)
+            instance.node.rpc().request(member, "slow", "", Cluster.duration(TIMEOUT));
     }
 }

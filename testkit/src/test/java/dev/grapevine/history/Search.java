@@ -25,11 +25,15 @@ final class Search {
             System.exit(outcome.violations().isEmpty() ? 0 : 1);
         }
         int count = args.length > 0 ? Integer.parseInt(args[0]) : 5000;
-        long first = args.length > 1 ? Long.parseLong(args[1]) : ThreadLocalRandom.current().nextLong(1_000_000_000_000L);
+        long first = args.length > 1 ? Long.parseLong(args[1]) : freshSeed();
         System.out.println("seeds " + first + " to " + (first + count - 1));
         List<Outcome> outcomes = check(first, count);
         summarize(outcomes);
         System.exit(outcomes.stream().allMatch(outcome -> outcome.violations().isEmpty()) ? 0 : 1);
+    }
+
+    static long freshSeed() {
+        return ThreadLocalRandom.current().nextLong(1_000_000_000_000L);
     }
 
     /** Checks the seeds, and prints progress and the first violation of each invariant. */
@@ -38,7 +42,8 @@ final class Search {
         Set<String> reported = new HashSet<>();
         long startNanos = System.nanoTime();
         int failed = 0;
-        try (ExecutorService cores = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors())) {
+        try (ExecutorService cores =
+                Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors())) {
             List<CompletableFuture<Outcome>> runs = LongStream.range(first, first + count)
                     .mapToObj(seed -> CompletableFuture.supplyAsync(() -> Outcome.of(seed, false), cores))
                     .toList();
@@ -50,20 +55,30 @@ final class Search {
                     if (reported.add(invariant)) System.out.println("\n" + report + "\n");
                 });
                 if (outcomes.size() % PROGRESS_EVERY == 0 || outcomes.size() == count)
-                    System.err.printf("%d of %d seeds, %d failed, %d s%n", outcomes.size(), count, failed, (System.nanoTime() - startNanos) / 1_000_000_000);
+                    System.err.printf(
+                            "%d of %d seeds, %d failed, %d s%n",
+                            outcomes.size(), count, failed, (System.nanoTime() - startNanos) / 1_000_000_000);
             }
         }
         return outcomes;
     }
 
     private static void summarize(List<Outcome> outcomes) {
-        Set<String> names = new LinkedHashSet<>(Invariant.ALL.stream().map(Invariant::name).toList());
+        Set<String> names =
+                new LinkedHashSet<>(Invariant.ALL.stream().map(Invariant::name).toList());
         outcomes.forEach(outcome -> names.addAll(outcome.violations().keySet()));
         System.out.printf("%-30s %8s %8s%n", "invariant", "applied", "violated");
         for (String name : names) {
-            long applied = outcomes.stream().filter(outcome -> outcome.applied().contains(name)).count();
-            List<Long> seeds = outcomes.stream().filter(outcome -> outcome.violations().containsKey(name)).map(Outcome::seed).toList();
-            System.out.printf("%-30s %8d %8d %s%n", name, applied, seeds.size(), seeds.isEmpty() ? "" : seeds.subList(0, Math.min(8, seeds.size())));
+            long applied = outcomes.stream()
+                    .filter(outcome -> outcome.applied().contains(name))
+                    .count();
+            List<Long> seeds = outcomes.stream()
+                    .filter(outcome -> outcome.violations().containsKey(name))
+                    .map(Outcome::seed)
+                    .toList();
+            System.out.printf(
+                    "%-30s %8d %8d %s%n",
+                    name, applied, seeds.size(), seeds.isEmpty() ? "" : seeds.subList(0, Math.min(8, seeds.size())));
         }
     }
 }

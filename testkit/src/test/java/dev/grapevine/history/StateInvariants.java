@@ -51,13 +51,21 @@ final class StateInvariants {
     private static void replicasConverge(History history, Verdict verdict) {
         List<Event<Contents>> all = history.events(Contents.class);
         for (Event<Contents> other : all)
-            verdict.require(other.fact().equals(all.getFirst().fact()), other, "Contents",
-                    () -> "differs from " + all.getFirst().instance() + ": " + difference(all.getFirst().fact(), other.fact()));
+            verdict.require(
+                    other.fact().equals(all.getFirst().fact()),
+                    other,
+                    "Contents",
+                    () -> "differs from " + all.getFirst().instance() + ": "
+                            + difference(all.getFirst().fact(), other.fact()));
     }
 
     private static String difference(Contents a, Contents b) {
         Function<Contents, Set<Object>> items = contents -> Stream.of(
-                        contents.keys(), contents.registers().entrySet(), contents.counters().entrySet(), contents.elements(), contents.siblings())
+                        contents.keys(),
+                        contents.registers().entrySet(),
+                        contents.counters().entrySet(),
+                        contents.elements(),
+                        contents.siblings())
                 .flatMap(Set::stream)
                 .collect(Collectors.toCollection(LinkedHashSet::new));
         return "lacks " + without(items.apply(a), items.apply(b)) + ", has " + without(items.apply(b), items.apply(a));
@@ -66,14 +74,17 @@ final class StateInvariants {
     private static void writesSurvive(History history, Verdict verdict) {
         Set<String> known = new LinkedHashSet<>();
         for (Call<Append> append : ofSurvivors(history, Append.class)) known.add(append.operation.key());
-        for (Event<Saw> saw : history.events(Saw.class)) if (saw.instance().isRunning()) known.add(saw.fact().key());
-        for (Event<Contents> end : history.events(Contents.class)) requireKeys(verdict, known, end.fact().keys(), end);
+        for (Event<Saw> saw : history.events(Saw.class))
+            if (saw.instance().isRunning()) known.add(saw.fact().key());
+        for (Event<Contents> end : history.events(Contents.class))
+            requireKeys(verdict, known, end.fact().keys(), end);
     }
 
     private static void readyMeansInSync(History history, Verdict verdict) {
         for (Event<Common> common : history.events(Common.class))
             for (Event<Ready> ready : history.events(Ready.class))
-                if (ready.instance() == common.instance()) requireKeys(verdict, common.fact().keys(), ready.fact().keys(), ready);
+                if (ready.instance() == common.instance())
+                    requireKeys(verdict, common.fact().keys(), ready.fact().keys(), ready);
     }
 
     private static void replacementLosesNothing(History history, Verdict verdict) {
@@ -84,7 +95,10 @@ final class StateInvariants {
 
     private static void requireKeys(Verdict verdict, Set<String> expected, Set<String> actual, Event<?> witness) {
         List<String> lacking = without(expected, actual);
-        verdict.require(lacking.isEmpty(), witness, lacking.isEmpty() ? "" : lacking.getFirst(),
+        verdict.require(
+                lacking.isEmpty(),
+                witness,
+                lacking.isEmpty() ? "" : lacking.getFirst(),
                 () -> "lacks " + lacking.size() + " of " + expected.size() + " keys, first " + lacking.getFirst());
     }
 
@@ -96,7 +110,9 @@ final class StateInvariants {
                         && history.calls(Put.class).getLast() == put;
                 verdict.require(
                         isLast ? shown.equals(put.operation.value()) : !shown.equals(put.operation.previous()),
-                        put.invocation, put.operation.register(), () -> end.instance() + " ends with " + shown);
+                        put.invocation,
+                        put.operation.register(),
+                        () -> end.instance() + " ends with " + shown);
             }
     }
 
@@ -120,7 +136,8 @@ final class StateInvariants {
             long bits = Math.abs(read.fact().value());
             long invoked = 0;
             for (Event<Count> count : history.events(Count.class))
-                if (count.at() <= read.at() && count.fact().counter().equals(counter)) invoked |= Math.abs(count.fact().delta());
+                if (count.at() <= read.at() && count.fact().counter().equals(counter))
+                    invoked |= Math.abs(count.fact().delta());
             verdict.require((bits & ~invoked) == 0, read, counter, () -> "more than the sum of all changes");
             if (read.instance().isRunning()) required.merge(counter, bits, (a, b) -> a | b);
         }
@@ -133,30 +150,41 @@ final class StateInvariants {
 
     private static void observedRemove(History history, Verdict verdict) {
         Set<String> maybeRemoved = new HashSet<>();
-        for (Event<Remove> remove : history.events(Remove.class)) maybeRemoved.add(remove.fact().element());
+        for (Event<Remove> remove : history.events(Remove.class))
+            maybeRemoved.add(remove.fact().element());
         for (Event<Contents> end : history.events(Contents.class)) {
             Set<String> elements = end.fact().elements();
             for (Call<Add> add : ofSurvivors(history, Add.class)) {
                 String element = add.operation.element();
-                verdict.require(elements.contains(element) || maybeRemoved.contains(element), add.invocation, element,
+                verdict.require(
+                        elements.contains(element) || maybeRemoved.contains(element),
+                        add.invocation,
+                        element,
                         () -> end.instance() + " lacks the element");
             }
             for (Call<Remove> remove : ofSurvivors(history, Remove.class))
-                verdict.require(!elements.contains(remove.operation.element()), remove.invocation, remove.operation.element(),
+                verdict.require(
+                        !elements.contains(remove.operation.element()),
+                        remove.invocation,
+                        remove.operation.element(),
                         () -> end.instance() + " still has the element");
         }
     }
 
     private static void siblingsKept(History history, Verdict verdict) {
         Set<String> maybeSuperseded = new HashSet<>();
-        for (Event<Merge> merge : history.events(Merge.class)) maybeSuperseded.addAll(merge.fact().siblings());
+        for (Event<Merge> merge : history.events(Merge.class))
+            maybeSuperseded.addAll(merge.fact().siblings());
         for (Event<Contents> end : history.events(Contents.class))
             for (Call<Merge> merge : ofSurvivors(history, Merge.class)) {
                 Set<String> siblings = end.fact().siblings();
                 String value = merge.operation.value();
                 boolean kept = siblings.contains(value) || maybeSuperseded.contains(value);
-                verdict.require(kept && Collections.disjoint(siblings, merge.operation.siblings()), merge.invocation,
-                        merge.operation.cart(), () -> end.instance() + " ends with " + siblings);
+                verdict.require(
+                        kept && Collections.disjoint(siblings, merge.operation.siblings()),
+                        merge.invocation,
+                        merge.operation.cart(),
+                        () -> end.instance() + " ends with " + siblings);
             }
     }
 
@@ -164,8 +192,12 @@ final class StateInvariants {
         for (Event<Contents> end : history.events(Contents.class)) {
             Map<String, String> told = new TreeMap<>();
             for (Event<Told> change : history.events(Told.class))
-                if (change.instance() == end.instance()) told.put(change.fact().register(), change.fact().value());
-            told.forEach((register, value) -> verdict.require(value.equals(end.fact().registers().get(register)), end, register,
+                if (change.instance() == end.instance())
+                    told.put(change.fact().register(), change.fact().value());
+            told.forEach((register, value) -> verdict.require(
+                    value.equals(end.fact().registers().get(register)),
+                    end,
+                    register,
                     () -> "the listener was last told " + register + "=" + value));
         }
     }
@@ -179,7 +211,8 @@ final class StateInvariants {
             boolean holds = holders.size() >= wait.result().count()
                     && switch (wait.reach()) {
                         case ALL -> holders.containsAll(wait.result().members());
-                        case QUORUM -> 2 * wait.result().count() > wait.result().members().size();
+                        case QUORUM ->
+                            2 * wait.result().count() > wait.result().members().size();
                         case TWO -> wait.result().count() >= 2;
                     };
             verdict.require(holds, done, wait.key(), () -> "only " + holders + " have had the key");
@@ -196,17 +229,24 @@ final class StateInvariants {
 
     private static void writesDoNotWait(History history, Verdict verdict) {
         for (Event<Started> start : history.events(Started.class)) {
-            if (!history.isOnlyDisturbance(start.at(), 4)) continue;
+            if (!history.isOnlyDisturbance(start.at(), RingInvariants.JOIN_SECONDS)) continue;
             for (Call<Append> append : history.calls(Append.class))
-                if (append.caller != start.instance() && append.invokedAt > start.at() && append.invokedAt < start.at() + 3)
-                    verdict.require(append.succeeded() && append.endedAt - append.invokedAt < 1, append.invocation,
-                            append.operation.key(), () -> "the write ended at " + append.endedAt);
+                if (append.caller != start.instance()
+                        && append.invokedAt > start.at()
+                        && append.invokedAt < start.at() + RingInvariants.JOIN_SECONDS - 1)
+                    verdict.require(
+                            append.succeeded() && append.endedAt - append.invokedAt < 1,
+                            append.invocation,
+                            append.operation.key(),
+                            () -> "the write ended at " + append.endedAt);
         }
     }
 
     /** Returns the acknowledged calls of survivors, whose effect nothing excuses from being there. */
     private static <T> List<Call<T>> ofSurvivors(History history, Class<T> type) {
-        return history.calls(type).stream().filter(call -> call.succeeded() && call.caller.isRunning()).toList();
+        return history.calls(type).stream()
+                .filter(call -> call.succeeded() && call.caller.isRunning())
+                .toList();
     }
 
     private static <T> List<T> without(Set<T> all, Set<T> excluded) {

@@ -91,9 +91,11 @@ final class StateWorkload implements Workload {
 
     /** In some runs, writes so much that a new member needs seconds to catch up. */
     void preload() {
-        if (random.nextInt(3) > 0) return;
-        for (int i = 0; i < 200; i++) map(cluster.pick(cluster.active()), "bulk").put("b" + i, new byte[900]);
-        cluster.sleep(5);
+        int keys = cluster.pick(List.of(0, 0, 0, 0, 0, 150, 150, 600));
+        if (keys == 0) return;
+        for (int i = 0; i < keys; i++)
+            map(cluster.pick(cluster.active()), "bulk").put("b" + i, new byte[900]);
+        cluster.sleep(keys / 30.0);
     }
 
     @Override
@@ -131,6 +133,11 @@ final class StateWorkload implements Workload {
         if (random.nextBoolean()) append(instance, size(3), null);
     }
 
+    @Override
+    public void duringJoin(Instance instance) {
+        append(instance, 0, null);
+    }
+
     /** Overwrites one register in the healthy cluster, and waits for one more key. */
     void lastWrites() {
         Instance writer = cluster.pick(cluster.active());
@@ -146,12 +153,16 @@ final class StateWorkload implements Workload {
         Set<String> siblings = new TreeSet<>();
         for (String cart : CARTS) siblings.addAll(carts(instance).get(cart).asStrings());
         Set<String> elements = instance.node.state().set("set").elements();
-        history.add(instance, new Contents(keys(instance), registers(instance), counters(instance), elements, siblings));
+        history.add(
+                instance, new Contents(keys(instance), registers(instance), counters(instance), elements, siblings));
     }
 
     private void append(Instance instance, int bytes, Reach reach) {
         String key = "v" + values++;
-        history.call(instance, new Append(key, bytes), () -> map(instance, "ledger").put(key, value(key, bytes)))
+        history.call(
+                        instance,
+                        new Append(key, bytes),
+                        () -> map(instance, "ledger").put(key, value(key, bytes)))
                 .thenAccept(write -> {
                     if (reach != null) await(instance, key, write, reach);
                 });
@@ -166,7 +177,8 @@ final class StateWorkload implements Workload {
                 .thenAccept(result -> {
                     Set<String> holders = new TreeSet<>();
                     for (Instance other : history.running())
-                        if (!other.node.isClosed() && map(other, "ledger").get(key).isPresent()) holders.add(other.name);
+                        if (!other.node.isClosed()
+                                && map(other, "ledger").get(key).isPresent()) holders.add(other.name);
                     history.add(instance, new Replicated(key, reach, result, holders));
                 });
     }
@@ -184,7 +196,10 @@ final class StateWorkload implements Workload {
         String counter = "c" + group + "_" + round;
         long bit = 1L << (changes.merge(counter, 1, Integer::sum) - 1);
         long delta = group == 2 ? -bit : bit;
-        history.call(instance, new Count(counter, delta), () -> instance.node.state().counter(counter).add(delta));
+        history.call(
+                instance,
+                new Count(counter, delta),
+                () -> instance.node.state().counter(counter).add(delta));
     }
 
     private void changeSet(Instance instance) {
@@ -202,7 +217,10 @@ final class StateWorkload implements Workload {
     private void merge(Instance instance, String cart) {
         MultiValueMap.Read read = carts(instance).get(cart);
         String value = "v" + values++;
-        history.call(instance, new Merge(cart, value, read.asStrings()), () -> carts(instance).put(cart, value, read));
+        history.call(
+                instance,
+                new Merge(cart, value, read.asStrings()),
+                () -> carts(instance).put(cart, value, read));
     }
 
     private void read(Instance instance) {
@@ -234,13 +252,16 @@ final class StateWorkload implements Workload {
 
     private static Map<String, String> registers(Instance instance) {
         Map<String, String> registers = new TreeMap<>();
-        for (String register : REGISTERS) registers.put(register, label(map(instance, "registers").get(register).orElse(null)));
+        for (String register : REGISTERS)
+            registers.put(
+                    register, label(map(instance, "registers").get(register).orElse(null)));
         return registers;
     }
 
     private Map<String, Long> counters(Instance instance) {
         Map<String, Long> counters = new TreeMap<>();
-        for (String counter : changes.keySet()) counters.put(counter, instance.node.state().counter(counter).value());
+        for (String counter : changes.keySet())
+            counters.put(counter, instance.node.state().counter(counter).value());
         return counters;
     }
 

@@ -30,18 +30,25 @@ final class TopicInvariants {
     private static void noDuplicates(History history, Verdict verdict) {
         Set<Arrival> seen = new HashSet<>();
         for (Event<Received> received : history.events(Received.class))
-            verdict.require(seen.add(arrival(received)), received, received.fact().message(), () -> "delivered twice");
+            verdict.require(
+                    seen.add(arrival(received)), received, received.fact().message(), () -> "delivered twice");
     }
 
     private static void fifoOrder(History history, Verdict verdict) {
         Map<String, Instance> publishers = new HashMap<>();
-        for (Event<Publish> publish : history.events(Publish.class)) publishers.put(publish.fact().message(), publish.instance());
+        for (Event<Publish> publish : history.events(Publish.class))
+            publishers.put(publish.fact().message(), publish.instance());
         Map<List<Object>, Long> latest = new HashMap<>();
         for (Event<Received> received : history.events(Received.class)) {
             Received message = received.fact();
             if (!message.topic().equals(TopicWorkload.FIFO)) continue;
-            Long before = latest.put(List.of(received.instance(), message.slow(), publishers.get(message.message())), message.sequence());
-            verdict.require(before == null || before < message.sequence(), received, message.message(),
+            Long before = latest.put(
+                    List.of(received.instance(), message.slow(), publishers.get(message.message())),
+                    message.sequence());
+            verdict.require(
+                    before == null || before < message.sequence(),
+                    received,
+                    message.message(),
                     () -> "delivered after sequence " + before);
         }
     }
@@ -53,8 +60,12 @@ final class TopicInvariants {
                 if (subscriber.readyAt > published.at()) continue;
                 String message = published.fact().message();
                 boolean received = arrivals.containsKey(new Arrival(subscriber, message, false))
-                        && (!published.fact().topic().equals(TopicWorkload.FIFO) || arrivals.containsKey(new Arrival(subscriber, message, true)));
-                verdict.require(received || isReportedLost(history, subscriber, published), published, message,
+                        && (!published.fact().topic().equals(TopicWorkload.FIFO)
+                                || arrivals.containsKey(new Arrival(subscriber, message, true)));
+                verdict.require(
+                        received || isReportedLost(history, subscriber, published),
+                        published,
+                        message,
                         () -> subscriber + " got neither the message nor a loss event");
             }
     }
@@ -63,11 +74,15 @@ final class TopicInvariants {
         Map<Arrival, Double> arrivals = arrivals(history);
         for (Event<Published> published : surviving(history, arrivals))
             for (Instance newcomer : history.running()) {
-                if (newcomer.readyAt <= published.at() || published.fact().topic().equals(TopicWorkload.BRIEF)) continue;
+                if (newcomer.readyAt <= published.at()
+                        || published.fact().topic().equals(TopicWorkload.BRIEF)) continue;
                 String message = published.fact().message();
                 verdict.require(
-                        arrivals.containsKey(new Arrival(newcomer, message, false)) || isReportedLost(history, newcomer, published),
-                        published, message, () -> newcomer + " got neither the message nor a loss event");
+                        arrivals.containsKey(new Arrival(newcomer, message, false))
+                                || isReportedLost(history, newcomer, published),
+                        published,
+                        message,
+                        () -> newcomer + " got neither the message nor a loss event");
             }
     }
 
@@ -78,7 +93,9 @@ final class TopicInvariants {
                 String message = confirmed.fact().message();
                 boolean received = history.instances().stream()
                         .filter(instance -> instance.name.equals(name))
-                        .anyMatch(instance -> arrivals.getOrDefault(new Arrival(instance, message, false), Instance.NEVER) <= confirmed.at());
+                        .anyMatch(
+                                instance -> arrivals.getOrDefault(new Arrival(instance, message, false), Instance.NEVER)
+                                        <= confirmed.at());
                 verdict.require(received, confirmed, message, () -> name + " has not received the message");
             }
     }
@@ -90,8 +107,10 @@ final class TopicInvariants {
             if (!history.isHealthy(publish.at(), deadline)) continue;
             for (Instance subscriber : history.instances()) {
                 if (!subscriber.runsThroughout(publish.at(), deadline)) continue;
-                double at = arrivals.getOrDefault(new Arrival(subscriber, publish.fact().message(), false), Instance.NEVER);
-                verdict.require(at <= deadline, publish, publish.fact().message(), () -> subscriber + " received it at " + at);
+                double at = arrivals.getOrDefault(
+                        new Arrival(subscriber, publish.fact().message(), false), Instance.NEVER);
+                verdict.require(
+                        at <= deadline, publish, publish.fact().message(), () -> subscriber + " received it at " + at);
             }
         }
     }
@@ -101,7 +120,9 @@ final class TopicInvariants {
         List<Instance> survivors = history.running();
         return history.events(Published.class).stream()
                 .filter(published -> published.instance().isRunning()
-                        || survivors.stream().anyMatch(survivor -> arrivals.containsKey(new Arrival(survivor, published.fact().message(), false))))
+                        || survivors.stream()
+                                .anyMatch(survivor -> arrivals.containsKey(
+                                        new Arrival(survivor, published.fact().message(), false))))
                 .toList();
     }
 
@@ -112,16 +133,20 @@ final class TopicInvariants {
                 .map(Event::fact)
                 .filter(loss -> loss.topic().equals(published.fact().topic()))
                 .anyMatch(loss -> loss.origin().isEmpty()
-                        || loss.origin().equals(published.instance().name) && loss.first() <= sequence && sequence <= loss.last());
+                        || loss.origin().equals(published.instance().name)
+                                && loss.first() <= sequence
+                                && sequence <= loss.last());
     }
 
     private static Map<Arrival, Double> arrivals(History history) {
         Map<Arrival, Double> arrivals = new HashMap<>();
-        for (Event<Received> received : history.events(Received.class)) arrivals.putIfAbsent(arrival(received), received.at());
+        for (Event<Received> received : history.events(Received.class))
+            arrivals.putIfAbsent(arrival(received), received.at());
         return arrivals;
     }
 
     private static Arrival arrival(Event<Received> received) {
-        return new Arrival(received.instance(), received.fact().message(), received.fact().slow());
+        return new Arrival(
+                received.instance(), received.fact().message(), received.fact().slow());
     }
 }

@@ -81,9 +81,14 @@ final class TopicWorkload implements Workload {
                 .withRetention(name.equals(BRIEF) ? Duration.ofSeconds(5) : Duration.ofHours(12));
         String message = "m" + messages++;
         byte[] payload = Arrays.copyOf(message.getBytes(StandardCharsets.UTF_8), message.length() + bytes);
-        history.call(instance, new Publish(name, message, bytes), () -> topic.publish(payload).thenApply(Sent::new))
+        history.call(
+                        instance,
+                        new Publish(name, message, bytes),
+                        () -> topic.publish(payload).thenApply(Sent::new))
                 .thenAccept(sent -> {
-                    history.add(instance, new Published(name, message, sent.publication().sequence()));
+                    history.add(
+                            instance,
+                            new Published(name, message, sent.publication().sequence()));
                     if (name.equals(RELIABLE)) awaitReceipts(instance, message, sent.publication());
                 });
     }

@@ -44,7 +44,8 @@ final class Verdict {
         List<Event<?>> relevant = history.events().stream()
                 .filter(event -> word.matcher(event.toString()).find())
                 .toList();
-        int before = (int) relevant.stream().filter(event -> event.at() <= witness.at()).count();
+        int before = (int)
+                relevant.stream().filter(event -> event.at() <= witness.at()).count();
         return relevant.stream()
                 .skip(Math.max(0, before - SLICE_LINES / 2))
                 .limit(SLICE_LINES)

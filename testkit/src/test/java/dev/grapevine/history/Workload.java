@@ -11,6 +11,9 @@ interface Workload {
     /** Makes calls just before the process is killed or closed, when they are most likely to be lost. */
     default void beforeEnd(Instance instance) {}
 
+    /** Makes a call on an old member while a new one catches up. */
+    default void duringJoin(Instance instance) {}
+
     /** Records the final state. */
     default void finish(Instance instance) {}
 }
