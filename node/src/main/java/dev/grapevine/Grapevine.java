@@ -15,9 +15,9 @@ import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.stack.InitialSync;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.SyncCommand;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.wire.EncryptionKeys;
 import java.io.UncheckedIOException;
@@ -152,6 +152,7 @@ public final class Grapevine implements AutoCloseable {
         synchronized (lock) {
             if (!pendingSeeds.isEmpty()) driver.command(new MemberCommand.Join(pendingSeeds));
             pendingSeeds = List.of();
+            driver.command(new SyncCommand.Start());
         }
     }
 
@@ -246,17 +247,26 @@ public final class Grapevine implements AutoCloseable {
         }
     }
 
+    /** Like {@link #initialSync(Duration)}, with a timeout of 30 s. */
+    public CompletableFuture<Void> initialSync() {
+        return initialSync(Waits.DEFAULT_TIMEOUT);
+    }
+
     /**
      * Returns a future that completes when this node has caught up with its peers as of this call: replicated state,
-     * rumors and retained topic messages. Use it as a readiness check after startup. It completes at once on a node
-     * without seeds; a node with seeds must first contact another member.
+     * rumors and retained topic messages. Use it as a readiness check after startup. Only a member that has itself
+     * caught up can confirm that; if all such members become unreachable, this node keeps waiting for them.
      *
-     * @param timeout after which the future fails with a {@link RejectedException} that names what is missing
+     * <p>At a cold start nobody has caught up. The future then completes when this node has the data of all live
+     * members, and every seed has responded, is this node, or has been silent for the {@link Builder#coldStartTimeout}.
+     * It completes at once on a lone node without seeds.
+     *
+     * @param timeout after which the future fails with a {@link ClusterTimeoutException}; the sync itself continues
      */
     public CompletableFuture<Void> initialSync(Duration timeout) {
-        joinSeeds(); // otherwise a node that is still starting looks like one without seeds
-        return driver.command(new InitialSync.Await(TimeUnit.NANOSECONDS.convert(timeout)))
-                .thenAccept(result -> {});
+        joinSeeds(); // otherwise a node that is still starting would wait for seeds that it has not contacted
+        return driver.command(new SyncCommand.Await(TimeUnit.NANOSECONDS.convert(timeout)))
+                .thenAccept(result -> Waits.throwIfTimedOut(result, "the initial sync of " + name, timeout));
     }
 
     /** Spreads a UTF-8 string as a rumor; see {@link #gossip(byte[])}. */

@@ -1,15 +1,17 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Command;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
-import dev.grapevine.protocol.SequenceRange;
-import dev.grapevine.wire.Encodable;
-import dev.grapevine.wire.Fields;
-import java.nio.ByteBuffer;
+import dev.grapevine.protocol.TimedOut;
+import dev.grapevine.stack.SyncMessage.Identity;
+import dev.grapevine.stack.SyncMessage.ProtocolRange;
+import dev.grapevine.stack.SyncMessage.Request;
+import dev.grapevine.stack.SyncMessage.Response;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -19,55 +21,43 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects when this node has caught up with the cluster. It asks a few members for the sequence ranges of all their
- * protocols and waits until the local protocols contain them. If one of those members fails, its data may be lost, so
- * its response is discarded and another member is asked.
+ * protocols and waits until the local protocols contain them. At least one of those members must be <em>in sync</em>,
+ * that is, have completed this procedure itself: other newcomers may have nothing yet.
+ *
+ * <p>At a cold start nobody is in sync. A node then needs the data of every live member, and no sign of an older
+ * cluster: no seed is still awaited, nobody knows of an in-sync member that may return, and most members have responded.
  */
-public final class InitialSync implements Protocol<InitialSync.Message, InitialSync.Await> {
-    /** Completes once this node has everything that the others had at the time of the command; rejected on timeout. */
-    public record Await(long timeoutNanos) implements Command {}
-
-    /** A sequence range of the protocol with wire id {@code number}. */
-    record ProtocolRange(int number, SequenceRange range) {
-        private ProtocolRange visitFields(Fields f) {
-            int protocol = f.u8(number);
-            long source = f.i64(range.source());
-            long first = f.varint(range.first());
-            long last = first + f.varint(range.last() - range.first(), 0, Long.MAX_VALUE - first);
-            return new ProtocolRange(protocol, new SequenceRange(source, first, last));
-        }
-    }
-
-    /** A request for all ranges, or the response with them. */
-    record Message(boolean isRequest, List<ProtocolRange> ranges) implements Encodable {
-        static Message decode(ByteBuffer from) {
-            return new Message(true, List.of()).visitFields(Fields.reader(from));
-        }
-
-        @Override
-        public Message visitFields(Fields f) {
-            ProtocolRange prototype = new ProtocolRange(0, new SequenceRange(0, 0, 0));
-            return new Message(
-                    f.flag(isRequest), f.list(ranges, Integer.MAX_VALUE, 11, prototype, ProtocolRange::visitFields));
-        }
-    }
-
+public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private static final int REQUIRED_RESPONSES = 3;
+    private static final int MAX_ALL_TO_ALL = 16; // up to this size every member may ask every other
     private static final int MAX_WAITS = 1_000;
+    private static final long NO_COMMAND = -1;
     private static final long CHECK_INTERVAL_NANOS = 20_000_000;
     private static final long POLL_INTERVAL_NANOS = 1_000_000_000;
 
-    /** A pending command; {@code missing} holds the ranges still to receive, by the member that has them. */
-    private record Wait(long id, long deadlineNanos, Map<Address, List<ProtocolRange>> missing) {}
+    /** A member's response; {@code missing} holds the ranges still to receive. */
+    private record Target(boolean isInSync, boolean knowsInSyncMember, List<ProtocolRange> missing) {}
+
+    /** A pending command, or the sync that runs without one. */
+    private record Wait(long id, long deadlineNanos, Map<Address, Target> targets) {
+        boolean hasInSyncTarget() {
+            return targets.values().stream().anyMatch(Target::isInSync);
+        }
+    }
 
     private final Supplier<List<ProtocolRange>> localRanges;
     private final Predicate<ProtocolRange> contains;
     private final List<Wait> waits = new ArrayList<>();
+    private final Set<Identity> inSyncMembers = new LinkedHashSet<>(); // including failed ones
+    private final Set<Address> asked = new LinkedHashSet<>(); // in the current poll interval
+    private Set<Address> unanswered = Set.of(); // in the previous one; never iterated
+    private boolean isInSync;
     private long nextCheckNanos = Long.MAX_VALUE;
     private long lastPollNanos = Long.MIN_VALUE / 2;
-    private int requiredResponses;
 
     /**
      * Creates the protocol.
@@ -86,77 +76,233 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
     }
 
     @Override
-    public void handle(Input<Message, Await> input, ProtocolContext context, List<Effect<Message>> effects) {
+    public void handle(
+            Input<SyncMessage, SyncCommand> input, ProtocolContext context, List<Effect<SyncMessage>> effects) {
         switch (input) {
-            case Input.CommandReceived<Message, Await>(long id, Await(long timeoutNanos)) -> {
+            case Input.CommandReceived(long id, SyncCommand.Start()) -> {
+                start(context);
+                effects.add(new Effect.Complete<>(id));
+            }
+            case Input.CommandReceived(long id, SyncCommand.Await(long timeoutNanos)) -> {
                 if (waits.size() >= MAX_WAITS)
                     throw new IllegalArgumentException("too many pending initial syncs: the limit is " + MAX_WAITS);
+                start(context);
                 long deadlineNanos = context.nowNanos() + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
                 waits.add(new Wait(id, deadlineNanos, new LinkedHashMap<>()));
-                lastPollNanos = Long.MIN_VALUE / 2; // this caller needs fresh responses
+                asked.clear(); // this caller needs fresh responses
             }
-            case Input.Received<Message, Await>(Address from, Message message) -> {
-                if (message.isRequest())
-                    effects.add(new Effect.Send<>(from, new Message(false, localRanges.get()), true));
-                else for (Wait wait : waits) onResponse(wait, from, message.ranges());
+            case Input.Received(Address from, Request(boolean byStream)) -> {
+                start(context);
+                Response response = response(context);
+                effects.add(new Effect.Send<>(
+                        from, response, byStream || response.sizeBytes() > context.maxDatagramBytes()));
             }
-            case Input.MembershipChanged<Message, Await>(
-                    MemberChanged(var kind, Member member, Member before, var evidence)) -> {
-                if (before == null || member.isLive() && member.generation() == before.generation()) return;
-                for (Wait wait : waits) wait.missing.remove(before.address());
+            case Input.Received(Address from, Response response) -> onResponse(from, response, context);
+            case Input.MembershipChanged(MemberChanged change) -> {
+                onMemberChanged(change, context);
+                return;
             }
-            default -> {}
+            case Input.Tick() -> {}
+            default -> {
+                return;
+            }
         }
+        check(context, effects);
+    }
+
+    /** Starts the sync again because a node that was alone got seeds: it is a newcomer to their cluster. */
+    void onSeedsAdded(ProtocolContext context) {
+        if (!isInSync || !context.isJoining()) return;
+        isInSync = false;
+        start(context);
+    }
+
+    private void start(ProtocolContext context) {
+        if (isInSync || waits.stream().anyMatch(wait -> wait.id == NO_COMMAND)) return;
+        waits.add(new Wait(NO_COMMAND, Long.MAX_VALUE, new LinkedHashMap<>()));
+        nextCheckNanos = context.nowNanos();
+    }
+
+    private Response response(ProtocolContext context) {
+        Member self = context.self();
+        List<Identity> known =
+                isInSync ? List.of(new Identity(self.name(), self.generation())) : List.copyOf(inSyncMembers);
+        return new Response(isInSync, known, localRanges.get());
+    }
+
+    private void onMemberChanged(MemberChanged change, ProtocolContext context) {
         if (waits.isEmpty()) return;
-        if (context.nowNanos() - lastPollNanos >= POLL_INTERVAL_NANOS) poll(context, effects);
+        // Ask a new member at once: it may become unreachable before it has said that it is in sync. The timer batches
+        // the changes of one packet.
+        if (asked.size() < REQUIRED_RESPONSES) nextCheckNanos = context.nowNanos();
+        Member before = change.before();
+        Member member = change.member();
+        if (before == null || member.isLive() && member.generation() == before.generation()) return;
+        for (Wait wait : waits) wait.targets.remove(before.address()); // what only it had may be lost
+        asked.remove(before.address());
+    }
+
+    private void onResponse(Address from, Response response, ProtocolContext context) {
+        if (waits.isEmpty()) return;
+        for (Identity identity : response.inSync())
+            if (!isInSync && inSyncMembers.size() < SyncMessage.MAX_IN_SYNC && !hasEnded(identity, context))
+                inSyncMembers.add(identity);
+        Set<Long> sources = new HashSet<>();
+        for (ProtocolRange range : response.ranges()) sources.add(range.range().source());
+        for (Wait wait : waits) {
+            Target before = wait.targets.get(from);
+            if (before == null && wait.targets.size() >= Math.max(context.liveMembers(), MAX_ALL_TO_ALL)) continue;
+            // A later response does not move the target, or a node would never catch up with a busy cluster.
+            boolean isNew = before == null || response.isInSync() && !before.isInSync;
+            List<ProtocolRange> missing = isNew || before == null ? new ArrayList<>(response.ranges()) : before.missing;
+            missing.removeIf(range -> !sources.contains(range.range().source())); // expired meanwhile
+            wait.targets.put(
+                    from, new Target(response.isInSync(), !response.inSync().isEmpty(), missing));
+        }
+    }
+
+    /** Returns whether a process is known to have ended, so that waiting cannot bring its data back. */
+    private static boolean hasEnded(Identity identity, ProtocolContext context) {
+        Member member = context.member(identity.name());
+        if (member == null || member.status() == Status.LEFT || member.generation() > identity.generation())
+            return true;
+        return !member.isLive()
+                && (member.address().equals(context.self().address())
+                        || context.snapshot().livePeers().contains(member.address()));
+    }
+
+    private void check(ProtocolContext context, List<Effect<SyncMessage>> effects) {
+        inSyncMembers.removeIf(identity -> hasEnded(identity, context));
         waits.removeIf(wait -> tryFinish(wait, context, effects));
-        nextCheckNanos = waits.isEmpty() ? Long.MAX_VALUE : context.nowNanos() + CHECK_INTERVAL_NANOS;
-    }
-
-    /** Polls the members that have responded, and others until there are enough. */
-    private void poll(ProtocolContext context, List<Effect<Message>> effects) {
-        lastPollNanos = context.nowNanos();
-        requiredResponses = Math.min(REQUIRED_RESPONSES, context.liveMembers() - 1);
-        Set<Address> targets = new LinkedHashSet<>();
-        for (Wait wait : waits) targets.addAll(wait.missing.keySet());
-        for (Address peer : context.samplePeers(2 * REQUIRED_RESPONSES))
-            if (targets.size() < requiredResponses) targets.add(peer);
-        for (Address peer : targets) effects.add(new Effect.Send<>(peer, new Message(true, List.of()), true));
-    }
-
-    private static void onResponse(Wait wait, Address from, List<ProtocolRange> remote) {
-        List<ProtocolRange> before = wait.missing.get(from);
-        if (before == null) {
-            if (wait.missing.size() < REQUIRED_RESPONSES) wait.missing.put(from, new ArrayList<>(remote));
+        if (isInSync) {
+            waits.removeIf(wait -> wait.id == NO_COMMAND);
+            inSyncMembers.clear();
+        }
+        if (waits.isEmpty()) {
+            asked.clear();
+            nextCheckNanos = Long.MAX_VALUE;
             return;
         }
-        // Stop waiting for sources that the member no longer lists: they have expired.
-        Set<Long> sources = new HashSet<>();
-        for (ProtocolRange range : remote) sources.add(range.range().source());
-        before.removeIf(range -> !sources.contains(range.range().source()));
+        poll(context, effects);
+        boolean isAwaited = waits.stream().anyMatch(wait -> wait.id != NO_COMMAND);
+        nextCheckNanos = context.nowNanos() + (isAwaited ? CHECK_INTERVAL_NANOS : POLL_INTERVAL_NANOS / 4);
     }
 
-    private boolean tryFinish(Wait wait, ProtocolContext context, List<Effect<Message>> effects) {
-        int missing = 0;
-        for (List<ProtocolRange> ranges : wait.missing.values()) {
-            ranges.removeIf(contains);
-            missing += ranges.size();
+    // ---- asking ----
+
+    private void poll(ProtocolContext context, List<Effect<SyncMessage>> effects) {
+        if (context.nowNanos() - lastPollNanos >= POLL_INTERVAL_NANOS) {
+            lastPollNanos = context.nowNanos();
+            unanswered = new HashSet<>(asked);
+            unanswered.removeIf(this::hasResponded);
+            asked.clear();
+            for (Wait wait : waits)
+                wait.targets.forEach((peer, target) -> {
+                    boolean mayBeOutdated = target.knowsInSyncMember && inSyncMembers.isEmpty();
+                    if (!target.missing.isEmpty() || mayBeOutdated) ask(peer, effects);
+                });
         }
-        int peerCount = context.liveMembers() - 1;
-        boolean enoughResponses = peerCount == 0
-                ? !context.isJoining()
-                : requiredResponses > 0 && wait.missing.size() >= requiredResponses;
-        if (enoughResponses && missing == 0) {
+        int required = requiredResponses(context);
+        boolean lacksResponses = waits.stream().anyMatch(wait -> wait.targets.size() < required);
+        boolean lacksInSync = !waits.stream().allMatch(Wait::hasInSyncTarget);
+        if (lacksResponses || lacksInSync) askSample(required, context, effects);
+        if (!lacksInSync) return;
+        for (Identity identity : inSyncMembers) {
+            Member member = context.member(identity.name());
+            if (member != null && member.isLive()) ask(member.address(), effects);
+        }
+        if (!lacksResponses && inSyncMembers.isEmpty() && mayAskAll(context))
+            for (Address peer : context.snapshot().livePeers()) if (!hasResponded(peer)) ask(peer, effects);
+    }
+
+    /** Asks {@code count} random peers per interval, first those that have not responded yet. */
+    private void askSample(int count, ProtocolContext context, List<Effect<SyncMessage>> effects) {
+        boolean isWaitingForSome = asked.stream().anyMatch(peer -> !hasResponded(peer));
+        boolean hasEnough = waits.stream().allMatch(wait -> wait.targets.size() >= count);
+        if (asked.size() >= count && (isWaitingForSome || hasEnough)) return;
+        List<Address> peers = new ArrayList<>(context.samplePeers(2 * REQUIRED_RESPONSES));
+        peers.removeIf(asked::contains);
+        peers.sort((first, second) -> Boolean.compare(hasResponded(first), hasResponded(second)));
+        for (Address peer : peers.subList(0, Math.min(peers.size(), Math.max(1, count - asked.size()))))
+            ask(peer, effects);
+    }
+
+    // In a large cluster only the first member by name asks all others. It then vouches for them.
+    private boolean mayAskAll(ProtocolContext context) {
+        if (context.liveMembers() <= MAX_ALL_TO_ALL) return true;
+        if (waits.stream().allMatch(wait -> wait.targets.size() <= REQUIRED_RESPONSES)) return false;
+        String self = context.self().name();
+        return context.snapshot().members().stream()
+                .noneMatch(member -> member.isLive() && member.name().compareTo(self) < 0);
+    }
+
+    private boolean hasResponded(Address peer) {
+        return waits.stream().allMatch(wait -> wait.targets.containsKey(peer));
+    }
+
+    // Most responses fit in a datagram, which saves a connection. TCP gets through heavy loss.
+    private void ask(Address peer, List<Effect<SyncMessage>> effects) {
+        boolean byStream = unanswered.contains(peer);
+        if (asked.add(peer)) effects.add(new Effect.Send<>(peer, new Request(byStream), byStream));
+    }
+
+    private static int requiredResponses(ProtocolContext context) {
+        return Math.min(REQUIRED_RESPONSES, context.liveMembers() - 1);
+    }
+
+    // ---- deciding ----
+
+    private boolean tryFinish(Wait wait, ProtocolContext context, List<Effect<SyncMessage>> effects) {
+        boolean hasAll = true;
+        for (Target target : wait.targets.values()) {
+            target.missing.removeIf(contains);
+            hasAll &= target.missing.isEmpty();
+        }
+        Object result = true;
+        if (context.isJoining() && context.isColdStart() && wait.id != NO_COMMAND) {
+            // Ready, but not in sync: if it was only partitioned, it must not vouch for anybody when that heals.
             effects.add(new Effect.Complete<>(wait.id));
             return true;
         }
-        if (context.nowNanos() < wait.deadlineNanos) return false;
-        String reason = peerCount == 0
-                ? "no seed has responded yet"
-                : !enoughResponses
-                        ? "too few members have responded"
-                        : "still missing data from " + missing + " sources";
-        effects.add(new Effect.Reject<>(wait.id, reason));
+        if (hasAll && !context.isJoining() && hasEnoughResponses(wait, context)) isInSync = true;
+        else if (context.nowNanos() < wait.deadlineNanos) return false;
+        else result = describe(wait, context);
+        if (wait.id != NO_COMMAND) effects.add(new Effect.Complete<>(wait.id, result));
         return true;
+    }
+
+    private boolean hasEnoughResponses(Wait wait, ProtocolContext context) {
+        if (wait.hasInSyncTarget()) return wait.targets.size() >= requiredResponses(context);
+        if (wait.targets.size() < context.liveMembers() - 1) return false;
+        MemberSnapshot snapshot = context.freshSnapshot();
+        if (!wait.targets.keySet().containsAll(snapshot.livePeers())) return false;
+        return isInSync || signOfOlderCluster(wait, context) == null;
+    }
+
+    /** Describes why this may not be a cold start although no live member is in sync; null if nothing suggests it. */
+    private @Nullable String signOfOlderCluster(Wait wait, ProtocolContext context) {
+        if (!inSyncMembers.isEmpty() || wait.targets.values().stream().anyMatch(Target::knowsInSyncMember))
+            return "no member that is in sync can be reached";
+        if (context.isAwaitingSeeds()) return "no member is in sync yet, and some seeds have not responded";
+        long addresses = context.freshSnapshot().members().stream()
+                .map(Member::address)
+                .distinct()
+                .count();
+        return 2L * context.liveMembers() > addresses ? null : "most members failed before they responded";
+    }
+
+    private TimedOut describe(Wait wait, ProtocolContext context) {
+        if (context.isJoining()) return new TimedOut("no seed has responded yet", List.of());
+        List<String> withData = new ArrayList<>();
+        List<String> silent = new ArrayList<>();
+        for (Member member : context.freshSnapshot().members()) {
+            if (member.name().equals(context.self().name())) continue;
+            Target target = member.isLive() ? wait.targets.get(member.address()) : null;
+            if (target == null && (member.isLive() || !wait.hasInSyncTarget())) silent.add(member.name());
+            else if (target != null && !target.missing.isEmpty()) withData.add(member.name());
+        }
+        if (!withData.isEmpty()) return new TimedOut("some data has not arrived yet", withData);
+        String sign = isInSync || wait.hasInSyncTarget() ? null : signOfOlderCluster(wait, context);
+        return new TimedOut(sign == null ? "too few members have responded" : sign, silent);
     }
 }

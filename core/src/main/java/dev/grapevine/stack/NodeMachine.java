@@ -258,6 +258,7 @@ public final class NodeMachine implements Machine {
         toMembership(new Membership.Input.CommandReceived(command));
         switch (command) {
             case MemberCommand.Join join -> {
+                protocols.onSeedsAdded(context);
                 pendingJoins.add(id);
                 joinDueNanos = context.nowNanos + settings.membership().seedRetryNanos();
             }

@@ -144,6 +144,7 @@ final class ProtocolDispatcher {
     private final Runner<StateMessage, StateCommand> state;
     private final Runner<CoordinateMessage, CoordinateCommand> coordinates;
     private final Runner<TreeBroadcast.Message, TreeBroadcast.Broadcast> broadcast;
+    private final Runner<SyncMessage, SyncCommand> sync;
     private final @Nullable Runner<?, ?>[] byNumber = new Runner<?, ?>[NUMBER_LIMIT - FIRST_NUMBER];
     private long nowNanos; // of the latest input
     private boolean stale = true; // whether digest and deadline may have changed
@@ -192,6 +193,7 @@ final class ProtocolDispatcher {
                 TreeBroadcast.Broadcast.class,
                 body -> TreeBroadcast.Message.decode(body, this::decode),
                 new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null));
+        sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
         runners = new Runner<?, ?>[] {
             new Runner<>("rumor", 32, RumorMessage.class, PublishRumor.class, RumorMessage::decode, rumors),
             new Runner<>(
@@ -207,13 +209,7 @@ final class ProtocolDispatcher {
             new Runner<>("rpc", 45, RpcMessage.class, RpcCommand.class, RpcMessage::decode, new RpcProtocol()),
             this.state,
             broadcast,
-            new Runner<>(
-                    "initial_sync",
-                    47,
-                    InitialSync.Message.class,
-                    InitialSync.Await.class,
-                    InitialSync.Message::decode,
-                    initialSync)
+            sync
         };
         for (Runner<?, ?> runner : runners) byNumber[runner.number - FIRST_NUMBER] = runner;
     }
@@ -242,15 +238,15 @@ final class ProtocolDispatcher {
         return named;
     }
 
-    private List<InitialSync.ProtocolRange> syncRanges() {
-        List<InitialSync.ProtocolRange> ranges = new ArrayList<>();
+    private List<SyncMessage.ProtocolRange> syncRanges() {
+        List<SyncMessage.ProtocolRange> ranges = new ArrayList<>();
         for (Runner<?, ?> runner : runners)
             for (SequenceRange range : runner.protocol.syncRanges())
-                ranges.add(new InitialSync.ProtocolRange(runner.number, range));
+                ranges.add(new SyncMessage.ProtocolRange(runner.number, range));
         return ranges;
     }
 
-    private boolean contains(InitialSync.ProtocolRange range) {
+    private boolean contains(SyncMessage.ProtocolRange range) {
         Runner<?, ?> runner = find(range.number());
         return runner == null || runner.protocol.contains(range.range());
     }
@@ -296,11 +292,16 @@ final class ProtocolDispatcher {
     }
 
     void onMembershipEvent(MembershipEvent event, NodeContext node) {
-        // Joins are by far the most frequent change, and only these two protocols need them immediately.
+        // Joins are by far the most frequent change, and only these protocols need them immediately.
         boolean isJoin = event instanceof MembershipEvent.MemberChanged change && change.before() == null;
         for (Runner<?, ?> runner : runners)
-            if (!isJoin || runner == topics || runner == state)
+            if (!isJoin || runner == topics || runner == state || runner == sync)
                 runner.dispatch(new Input.MembershipChanged<>(event), node);
+    }
+
+    void onSeedsAdded(NodeContext node) {
+        get(InitialSync.class).onSeedsAdded(node);
+        tick(sync, node);
     }
 
     void onDigestMismatch(Address peer, NodeContext node) {

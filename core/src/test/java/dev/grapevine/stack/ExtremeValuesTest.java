@@ -115,7 +115,7 @@ class ExtremeValuesTest {
         void generateTraffic() {
             command(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[(1 << 20) + 1]));
             command(1, new StateCommand.Write(new StateKey("", "s", "large"), new byte[1 << 20], null, true));
-            command(2, new InitialSync.Await(SECOND));
+            command(2, new SyncCommand.Await(SECOND));
             run(10 * SECOND);
             for (int i = 0; i < NODES; i++) {
                 isolated = i;

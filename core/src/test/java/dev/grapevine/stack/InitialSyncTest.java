@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.ProtocolNet;
 import dev.grapevine.protocol.SequenceRange;
-import dev.grapevine.stack.InitialSync.ProtocolRange;
+import dev.grapevine.stack.SyncMessage.ProtocolRange;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -14,8 +14,8 @@ class InitialSyncTest {
     private static final int WRITER = 0;
 
     /** Only the writer has its second message. */
-    private final ProtocolNet<InitialSync.Message, InitialSync.Await, InitialSync> net = new ProtocolNet<>(
-            InitialSync.Message::decode,
+    private final ProtocolNet<SyncMessage, SyncCommand, InitialSync> net = new ProtocolNet<>(
+            SyncMessage::decode,
             (self, random) -> new InitialSync(
                     () -> List.of(new ProtocolRange(
                             40, new SequenceRange(7, 1, self.name().endsWith("" + WRITER) ? 2 : 1))),
@@ -26,12 +26,12 @@ class InitialSyncTest {
     void aJoinerDoesNotWaitForDataThatOnlyADeadMemberHad() {
         net.add(4);
         net.run(SECOND);
-        ProtocolNet.Reply reply = net.submit(3, new InitialSync.Await(60 * SECOND));
+        ProtocolNet.Reply reply = net.submit(3, new SyncCommand.Await(60 * SECOND));
         net.run(SECOND / 2);
         assertThat(reply.isDone()).as("the writer may still send it").isFalse();
         net.crash(WRITER);
         net.run(3 * SECOND);
         assertThat(reply.isDone()).isTrue();
-        assertThat(reply.rejection()).isNull();
+        assertThat(reply.result()).isEqualTo(true);
     }
 }

@@ -27,7 +27,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param dataDirectory directory in which the node persists its state
  * @param tags tags of this node, visible to all members
  * @param reapFailedAfter how long a failed member stays in the member list; defaults to three days
- * @param initialSyncTimeout how long readiness waits for the initial sync
+ * @param initialSyncTimeout how long readiness waits for the initial sync before it logs what is missing; it then
+ *     keeps waiting
  * @param joinInTests whether the node uses its seeds and bind address in Spring Boot tests too
  */
 @ConfigurationProperties("grapevine")

@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Grapevine;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
@@ -10,7 +11,7 @@ import org.springframework.boot.ApplicationRunner;
 import org.springframework.core.Ordered;
 
 /**
- * Delays the application's readiness until the node's initial sync completes or times out; Spring Boot reports
+ * Delays the application's readiness until the node's initial sync completes; Spring Boot reports
  * readiness only after its runners have returned. Later changes in the cluster do not affect readiness.
  */
 final class InitialSyncRunner implements ApplicationRunner, Ordered {
@@ -26,10 +27,15 @@ final class InitialSyncRunner implements ApplicationRunner, Ordered {
 
     @Override
     public void run(ApplicationArguments arguments) {
-        try {
-            node.initialSync(timeout).join();
-        } catch (CompletionException e) {
-            LOG.warn("{}: initial sync did not complete: {}", node.name(), String.valueOf(e.getCause()));
+        // Giving up would report an empty pod as ready, and a rollout would then stop the pods that have the data.
+        while (true) {
+            try {
+                node.initialSync(timeout).join();
+                return;
+            } catch (CompletionException e) {
+                LOG.warn("{} is not ready: {}", node.name(), String.valueOf(e.getCause()));
+                if (!(e.getCause() instanceof ClusterTimeoutException)) return;
+            }
         }
     }
 

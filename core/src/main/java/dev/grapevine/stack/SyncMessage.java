@@ -1,0 +1,72 @@
+package dev.grapevine.stack;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.SequenceRange;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** The messages of {@link InitialSync}. */
+sealed interface SyncMessage extends Encodable {
+    /** Maximum number of in-sync members that a response names. */
+    int MAX_IN_SYNC = 8;
+
+    /** Asks for a {@link Response}, over TCP if {@code byStream}. */
+    record Request(boolean byStream) implements SyncMessage {}
+
+    /**
+     * What the sender has.
+     *
+     * @param isInSync whether the sender has completed its own initial sync
+     * @param inSync the members that it knows to be in sync, even unreachable ones; only itself if it is one
+     */
+    record Response(boolean isInSync, List<Identity> inSync, List<ProtocolRange> ranges) implements SyncMessage {}
+
+    /** One process of a member. */
+    record Identity(String name, long generation) {
+        private static final Identity PROTOTYPE = new Identity("-", 0);
+
+        private Identity visitFields(Fields f) {
+            return new Identity(
+                    f.string(name, 1, Member.MAX_NAME_BYTES), f.varint(generation, 0, Member.MAX_GENERATION));
+        }
+    }
+
+    /** A sequence range of the protocol with wire id {@code number}. */
+    record ProtocolRange(int number, SequenceRange range) {
+        private static final ProtocolRange PROTOTYPE = new ProtocolRange(0, new SequenceRange(0, 0, 0));
+
+        private ProtocolRange visitFields(Fields f) {
+            int protocol = f.u8(number);
+            long source = f.i64(range.source());
+            long first = f.varint(range.first());
+            long last = first + f.varint(range.last() - range.first(), 0, Long.MAX_VALUE - first);
+            return new ProtocolRange(protocol, new SequenceRange(source, first, last));
+        }
+    }
+
+    /** One prototype per message, in wire type order. */
+    final class Examples {
+        private static final List<SyncMessage> ALL =
+                List.of(new Request(false), new Response(false, List.of(), List.of()));
+
+        private Examples() {}
+    }
+
+    @Override
+    default SyncMessage visitFields(Fields f) {
+        return switch (f.typeTag(this, Examples.ALL)) {
+            case Request(boolean byStream) -> new Request(f.flag(byStream));
+            case Response(boolean isInSync, List<Identity> inSync, List<ProtocolRange> ranges) ->
+                new Response(
+                        f.flag(isInSync),
+                        f.list(inSync, MAX_IN_SYNC, 3, Identity.PROTOTYPE, Identity::visitFields),
+                        f.list(ranges, Integer.MAX_VALUE, 11, ProtocolRange.PROTOTYPE, ProtocolRange::visitFields));
+        };
+    }
+
+    static SyncMessage decode(ByteBuffer from) {
+        return Examples.ALL.getFirst().visitFields(Fields.reader(from));
+    }
+}

@@ -1,0 +1,18 @@
+package dev.grapevine;
+
+import dev.grapevine.protocol.TimedOut;
+import java.time.Duration;
+
+/** What all waits for the cluster have in common. */
+final class Waits {
+    static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
+    private Waits() {}
+
+    /** Throws a {@link ClusterTimeoutException} if that is what a command's result says. */
+    static void throwIfTimedOut(Object result, String what, Duration timeout) {
+        if (result instanceof TimedOut timedOut)
+            throw new ClusterTimeoutException(
+                    what + " timed out after " + timeout.toMillis() + " ms: " + timedOut.reason(), timedOut.missing());
+    }
+}
