@@ -32,10 +32,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -43,8 +41,6 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A cluster node: SWIM membership and failure detection, pub/sub ({@link #topic}), replicated CRDTs ({@link #state}),
@@ -68,9 +64,6 @@ import org.slf4j.LoggerFactory;
  * shutdown hook, to leave the cluster gracefully.
  */
 public final class Grapevine implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
-    private static final long LEAVE_TIMEOUT_MILLIS = 2_000;
-
     private final String name;
     private final NodeMachine machine; // read only on the event loop, or after it has stopped
     private final Driver driver;
@@ -81,8 +74,8 @@ public final class Grapevine implements AutoCloseable {
     private final Rpc rpc;
     private final RingHandoff rings;
     private final Object lock = new Object();
+    private final GracefulLeave gracefulLeave;
     private final AtomicBoolean closing = new AtomicBoolean();
-    private @Nullable CompletableFuture<Void> leaveFuture; // guarded by lock
     private @Nullable ServiceRegistry services; // guarded by lock
     private List<String> pendingSeeds = List.of(); // not joined yet; guarded by lock
     private volatile Snapshot snapshot = new Snapshot(-1, List.of());
@@ -97,7 +90,7 @@ public final class Grapevine implements AutoCloseable {
             EventRouter router,
             NodeResources resources,
             ListenerRegistry listeners,
-            boolean inspectable) {
+            NodeConfig config) {
         this.name = name;
         this.machine = machine;
         this.driver = driver;
@@ -109,7 +102,8 @@ public final class Grapevine implements AutoCloseable {
         this.rings = new RingHandoff(this, driver, executor);
         RpcDispatcher handlers = new RpcDispatcher(driver, rings);
         this.rpc = new Rpc(handlers, driver, this::ring);
-        InspectionHandler inspections = new InspectionHandler(this, driver, executor, inspectable);
+        this.gracefulLeave = new GracefulLeave(name, driver, listeners, rings::handOff, config.drainTimeout);
+        InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);
         router.setInternalHandler(event -> {
             if (event instanceof RequestReceived received) handlers.onRequestReceived(received);
             else if (event instanceof InspectionRequested request) inspections.onRequest(request);
@@ -394,18 +388,16 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Leaves the cluster gracefully: hands off this node's ring keys, then announces the leave. The future completes
-     * once the announcement has been gossiped. The node sends nothing afterwards, but still needs {@link #close}.
-     * Idempotent. The hand-off waits for ring listeners and {@link Rpc#requestOwner} handlers, so these must not wait
-     * for the future.
+     * Leaves the cluster gracefully: hands off this node's ring keys, waits up to {@link Builder#drainTimeout} until
+     * other members hold the writes, reliable topic messages and rumors that it has acknowledged, and announces the
+     * leave. From the drain on, new ones are rejected. The node sends nothing afterwards, but still needs {@link #close}.
+     * Idempotent, also after {@code close}. The hand-off waits for ring listeners and {@link Rpc#requestOwner} handlers,
+     * so these must not wait for the future.
+     *
+     * @return what could not be handed over, once the announcement has been gossiped
      */
-    public CompletableFuture<Void> leave() {
-        synchronized (lock) {
-            CompletableFuture<Void> future = leaveFuture;
-            if (future == null || future.isCompletedExceptionally())
-                leaveFuture = future = rings.handOff().thenCompose(result -> execute(new MemberCommand.Leave()));
-            return future.copy();
-        }
+    public CompletableFuture<LeaveResult> leave() {
+        return gracefulLeave.start();
     }
 
     /** Returns the cluster-wide aggregate (sum, mean, count, quantiles) with this name. */
@@ -504,8 +496,8 @@ public final class Grapevine implements AutoCloseable {
 
     /**
      * Leaves the cluster gracefully (see {@link #leave}) and releases the ports. Blocks for a few gossip rounds, at
-     * most four seconds, plus up to a minute while {@link Ring#onRevoked} listeners are running. Events published earlier
-     * are still delivered. Concurrent callers block too.
+     * most {@link Builder#drainTimeout} and four seconds, plus up to a minute while {@link Ring#onRevoked} listeners are
+     * running. What could not be handed over is logged. Events published earlier are still delivered. Concurrent callers block too.
      *
      * <p>When called from a ring listener or a {@link Rpc#requestOwner} handler, it returns immediately and the node
      * closes in the background, because the hand-off waits for that code.
@@ -522,14 +514,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     private void leaveAndStop() {
-        try {
-            rings.handOff().get();
-            leave().get(LEAVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.info("{} closed without a graceful leave: {}", name, e.toString());
-        }
+        gracefulLeave.await();
         stop();
     }
 
@@ -751,6 +736,15 @@ public final class Grapevine implements AutoCloseable {
             if (interval.isNegative())
                 throw new IllegalArgumentException("fsyncInterval must not be negative: " + interval);
             config.fsyncInterval = interval;
+            return this;
+        }
+
+        /**
+         * Sets how long {@link Grapevine#leave} and {@link Grapevine#close} wait for other members to confirm this node's
+         * acknowledged writes; the default is 20 seconds. State moves at {@link #stateBytesPerSecond}.
+         */
+        public Builder drainTimeout(Duration timeout) {
+            config.drainTimeout = positive("drainTimeout", timeout);
             return this;
         }
 

@@ -53,6 +53,7 @@ final class NodeConfig {
     Path dataDirectory;
 
     Duration fsyncInterval = Duration.ofSeconds(1);
+    Duration drainTimeout = Duration.ofSeconds(20);
     GossipMode gossipMode = GossipMode.PUSH_PULL;
     int fanout = 1;
 

@@ -131,8 +131,7 @@ final class NodeLauncher {
             driver = binding.run(hosted, driverSettings(), router);
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);
-            Grapevine node =
-                    new Grapevine(config.name, machine, driver, router, resources, listeners, config.inspectable);
+            Grapevine node = new Grapevine(config.name, machine, driver, router, resources, listeners, config);
             if (config.advertised == null && binding.address().isWildcard()) {
                 Driver running = driver;
                 AdvertisedHost.watchLocalAddresses(

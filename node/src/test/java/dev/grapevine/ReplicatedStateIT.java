@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.core.Convergence;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -123,9 +124,11 @@ class ReplicatedStateIT {
         replicate(a.state().lwwMap("config").put("model", "no"));
         replicate(a.state().lwwMap("config").put("mode", "blue"));
         replicate(b.state().nodeState().put("step", "4"));
-        for (String expected :
-                List.of("a step=1", "a step=2", "a step=3", "al=[apple]", "mode=blue", "b step=4", "b's own=4"))
-            assertThat(changes.poll(10, TimeUnit.SECONDS)).isEqualTo(expected);
+        List<String> received = new ArrayList<>();
+        for (int i = 0; i < 7; i++) received.add(changes.poll(10, TimeUnit.SECONDS));
+        assertThat(received) // there is an order within one listener, but none between listeners
+                .containsSubsequence("a step=1", "a step=2", "a step=3", "b step=4")
+                .contains("al=[apple]", "mode=blue", "b's own=4");
         assertThat(changes).isEmpty();
     }
 

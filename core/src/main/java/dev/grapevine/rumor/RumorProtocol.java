@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
@@ -23,7 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Spreads rumors to all members as a simple epidemic (Demers et al., PODC 1987, §1.3). In every round, each node
@@ -36,7 +39,7 @@ import java.util.random.RandomGenerator;
  * <p>Delivery is at most once. Each copy carries its age and expires a day after publication. For deduplication, a node
  * keeps the sequence ranges that it has seen per source for twice as long.
  */
-public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor> {
+public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>, Drainable {
     /** Largest payload. */
     public static final int MAX_BYTES = 1 << 20;
 
@@ -78,6 +81,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private final int hotRounds;
     private final long phaseNanos;
     private final RandomGenerator random;
+    private @Nullable String localName; // null until this process publishes a rumor
     private long localSourceId; // this process's source id
     private final LinkedHashMap<Long, Source> sources = new LinkedHashMap<>(); // least recently updated first
     private final TreeSet<StoredRumor> oldestFirst =
@@ -155,6 +159,38 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     public boolean contains(SequenceRange range) {
         Source source = sources.get(range.source());
         return source != null && source.seen.contains(range.first(), range.last());
+    }
+
+    @Override
+    public boolean isWrite(Object command) {
+        return true;
+    }
+
+    @Override
+    public List<SequenceRange> rangesToDrain(LongPredicate adopted) {
+        List<SequenceRange> ranges = syncRanges();
+        ranges.removeIf(range -> !originOf(range).equals(localName) && !adopted.test(range.source()));
+        return ranges;
+    }
+
+    private String originOf(SequenceRange stored) {
+        Source source = sources.get(stored.source());
+        return source == null || source.rumors.isEmpty()
+                ? ""
+                : source.rumors.firstEntry().getValue().copy().origin();
+    }
+
+    @Override
+    public long heldUpTo(SequenceRange range) {
+        Source source = sources.get(range.source());
+        if (source == null) return 0;
+        List<Range> missing = source.seen.missing(List.of(new Range(range.first(), range.last())));
+        return missing.isEmpty() ? range.last() : missing.getFirst().first() - 1;
+    }
+
+    @Override
+    public String describe(SequenceRange range) {
+        return "rumors " + range.first() + ".." + range.last() + " of " + originOf(range);
     }
 
     @Override
@@ -269,6 +305,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             throw new IllegalArgumentException(
                     "rumor buffer is full: " + storedBytes + " bytes are still spreading; retry in a few seconds");
         lastSequence++;
+        localName = origin.name();
         effects.add(new Effect.Complete<>(id, id(copy)));
         publish(copy, origin.address());
     }

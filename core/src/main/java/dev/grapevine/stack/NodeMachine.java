@@ -233,6 +233,7 @@ public final class NodeMachine implements Machine {
     private static boolean needsCluster(Command command) {
         return !(command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.Leave
+                || command instanceof Drain.Start
                 || command instanceof MemberCommand.SetAddress
                 || command instanceof MemberCommand.SetListenAddresses
                 || command instanceof NodeCommand.RespondToInspection);

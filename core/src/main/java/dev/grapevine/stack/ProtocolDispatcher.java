@@ -11,6 +11,7 @@ import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
@@ -99,6 +100,8 @@ final class ProtocolDispatcher {
 
         boolean onCommand(long id, Command command, NodeContext node) {
             if (!commandType.isInstance(command)) return false;
+            if (drain.hasStarted() && protocol instanceof Drainable drainable && drainable.isWrite(command))
+                throw new IllegalStateException("the node is leaving the cluster");
             dispatch(new Input.CommandReceived<>(id, commandType.cast(command)), node);
             return true;
         }
@@ -140,6 +143,7 @@ final class ProtocolDispatcher {
     static final int NUMBER_LIMIT = 48;
 
     private final Runner<?, ?>[] runners;
+    private final Drain drain;
     private final Runner<TopicMessage, TopicCommand> topics;
     private final Runner<StateMessage, StateCommand> state;
     private final Runner<CoordinateMessage, CoordinateCommand> coordinates;
@@ -194,6 +198,8 @@ final class ProtocolDispatcher {
                 body -> TreeBroadcast.Message.decode(body, this::decode),
                 new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null));
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
+        SortedMap<Integer, Drainable> drainables = new TreeMap<>();
+        drain = new Drain(drainables);
         runners = new Runner<?, ?>[] {
             new Runner<>("rumor", 32, RumorMessage.class, PublishRumor.class, RumorMessage::decode, rumors),
             new Runner<>(
@@ -207,11 +213,14 @@ final class ProtocolDispatcher {
             new Runner<>("query", 42, QueryMessage.class, QueryCommand.class, QueryMessage::decode, queries),
             coordinates,
             new Runner<>("rpc", 45, RpcMessage.class, RpcCommand.class, RpcMessage::decode, new RpcProtocol()),
+            new Runner<>("drain", 39, DrainMessage.class, Drain.Start.class, DrainMessage::decode, drain),
             this.state,
             broadcast,
             sync
         };
         for (Runner<?, ?> runner : runners) byNumber[runner.number - FIRST_NUMBER] = runner;
+        for (Runner<?, ?> runner : runners)
+            if (runner.protocol instanceof Drainable drainable) drainables.put(runner.number, drainable);
     }
 
     private @Nullable Runner<?, ?> find(int number) {

@@ -20,6 +20,7 @@ import java.util.TreeMap;
  */
 final class OriginLog {
     private static final int MAX_BUFFERED_RANGES = 64;
+    private static final int MAX_DESCRIBED_KEYS = 10;
 
     final Origin origin;
     private final TreeMap<Long, StateKey> slots = new TreeMap<>();
@@ -82,6 +83,18 @@ final class OriginLog {
     /** Returns the slots above {@code from}, including those above {@code maxVersion}. */
     NavigableMap<Long, StateKey> slotsAfter(long from) {
         return slots().tailMap(from, false);
+    }
+
+    /** Names the first few keys that were written after version {@code from}, and counts the rest. */
+    String describeKeysAfter(long from) {
+        Collection<StateKey> keys = slotsAfter(from).values();
+        List<String> shown = keys.stream()
+                .limit(MAX_DESCRIBED_KEYS)
+                .map(key -> key.namespace().substring(1) + "/" + key.name()) // without the type prefix
+                .toList();
+        if (shown.isEmpty()) return "deletes";
+        return String.join(", ", shown)
+                + (keys.size() > shown.size() ? " and " + (keys.size() - shown.size()) + " more" : "");
     }
 
     Collection<StateKey> keys() {

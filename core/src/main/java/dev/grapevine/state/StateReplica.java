@@ -5,6 +5,7 @@ import dev.grapevine.core.Convergence;
 import dev.grapevine.core.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * FullReconciliation} takes over when versions cannot show what is missing. {@link StabilityTracker} learns which
  * members have an update.
  */
-public final class StateReplica implements Protocol<StateMessage, StateCommand> {
+public final class StateReplica implements Protocol<StateMessage, StateCommand>, Drainable {
     enum Timer {
         EXCHANGE,
         HEARTBEAT,
@@ -485,6 +487,39 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     public boolean contains(SequenceRange range) {
         OriginLog log = store.logs.get(range.source());
         return log != null && log.visibleVersion() >= range.last();
+    }
+
+    /** Node state is not drained, since it is deleted when its node leaves. */
+    @Override
+    public boolean isWrite(Object command) {
+        return command instanceof StateCommand.Increment
+                || command instanceof StateCommand.Write write && write.key().isShared();
+    }
+
+    @Override
+    public boolean hasQueuedWrites() {
+        return writes.hasSharedWrites();
+    }
+
+    @Override
+    public List<SequenceRange> rangesToDrain(LongPredicate adopted) {
+        List<SequenceRange> ranges = new ArrayList<>();
+        for (OriginLog log : store.logs.all())
+            if (log.visibleVersion() > 0 && (log.origin.equals(sharedOrigin) || adopted.test(log.origin.hash())))
+                ranges.add(new SequenceRange(log.origin.hash(), 1, log.visibleVersion()));
+        return ranges;
+    }
+
+    @Override
+    public long heldUpTo(SequenceRange range) {
+        OriginLog log = store.logs.get(range.source());
+        return log == null ? 0 : log.visibleVersion();
+    }
+
+    @Override
+    public String describe(SequenceRange range) {
+        OriginLog log = store.logs.get(range.source());
+        return "writes to replicated state: " + (log == null ? "" : log.describeKeysAfter(range.first() - 1));
     }
 
     @Override

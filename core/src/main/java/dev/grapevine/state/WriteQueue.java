@@ -88,6 +88,10 @@ final class WriteQueue {
                     + " bytes would bring it to " + bytes + " bytes, the limit is " + settings.maxBytes());
     }
 
+    boolean hasSharedWrites() {
+        return queue.values().stream().anyMatch(write -> write.key.isShared());
+    }
+
     /** Applies queued writes as far as the rate allows. */
     void admit() {
         while (!queue.isEmpty()) {

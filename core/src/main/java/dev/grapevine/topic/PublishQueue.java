@@ -83,6 +83,10 @@ final class PublishQueue {
         return topic;
     }
 
+    boolean isEmpty() {
+        return queued == 0;
+    }
+
     /** Publishes the waiting messages that flow control allows. */
     void drain() {
         for (LocalTopic topic; queued > 0 && (topic = nextReady()) != null; ) {

@@ -5,6 +5,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipEvent.SelfChanged;
+import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
@@ -18,6 +19,8 @@ import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.LongPredicate;
 
 /**
  * Pub/sub over epidemic broadcast trees (Plumtree: Leitão, Pereira, Rodrigues, SRDS 2007), with one tree per publisher
@@ -37,7 +40,7 @@ import java.util.List;
  * <p>Memory is bounded whatever peers send. A slow child gets announcements instead of payloads until it has caught up,
  * so it does not hold back the others.
  */
-public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand> {
+public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>, Drainable {
     /** Cumulative counts. {@code payloadsReceived} includes duplicates. */
     public record Metrics(
             long published, long delivered, long payloadsSent, long payloadsReceived, long controlSent, long lost) {}
@@ -129,6 +132,41 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     public boolean contains(SequenceRange range) {
         PublisherLog log = context.logs.get(range.source());
         return log != null && (log.local || log.contiguousUpTo >= range.last());
+    }
+
+    @Override
+    public boolean isWrite(Object command) {
+        return command instanceof TopicCommand.Publish;
+    }
+
+    @Override
+    public boolean hasQueuedWrites() {
+        return !publishQueue.isEmpty();
+    }
+
+    @Override
+    public List<SequenceRange> rangesToDrain(LongPredicate adopted) {
+        List<SequenceRange> ranges = new ArrayList<>();
+        for (PublisherLog log : context.logs.values()) {
+            if (!log.isReliable() || log.retained.isEmpty()) continue;
+            if (!log.publisher.origin().equals(context.self) && !adopted.test(log.key)) continue;
+            long last = largeMessages.completeUpTo(log);
+            if (last >= log.retained.firstKey()) ranges.add(new SequenceRange(log.key, log.retained.firstKey(), last));
+        }
+        return ranges;
+    }
+
+    @Override
+    public long heldUpTo(SequenceRange range) {
+        PublisherLog log = context.logs.get(range.source());
+        return log == null ? 0 : largeMessages.completeUpTo(log);
+    }
+
+    @Override
+    public String describe(SequenceRange range) {
+        PublisherId publisher = Objects.requireNonNull(context.logs.get(range.source())).publisher;
+        return "messages " + range.first() + ".." + range.last() + " of " + publisher.origin() + " on topic "
+                + publisher.topic();
     }
 
     @Override

@@ -5,7 +5,7 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Closes the node on shutdown: after the web server has drained, and before other beans are destroyed, so that they can
- * take part in the hand-off.
+ * take part in the hand-off. By then no request can add a write, and the node drains those it has acknowledged.
  */
 final class NodeLifecycle implements SmartLifecycle {
     /** Spring Boot drains its web server in phase {@code MAX - 1024} and stops it in {@code MAX - 2048}. */

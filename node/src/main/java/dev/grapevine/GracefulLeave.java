@@ -1,0 +1,94 @@
+package dev.grapevine;
+
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.stack.Drain;
+import dev.grapevine.swim.MemberCommand;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** The steps of a graceful leave: hand off ring keys, drain acknowledged writes, announce the leave. Thread-safe. */
+final class GracefulLeave {
+    private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
+    private static final long ANNOUNCE_TIMEOUT_NANOS = 2_000_000_000L;
+    private static final int MAX_LOGGED_ITEMS = 10;
+
+    private final String name;
+    private final Driver driver;
+    private final ListenerRegistry listeners;
+    private final Supplier<CompletableFuture<Void>> handOff;
+    private final long drainTimeoutNanos;
+    private @Nullable CompletableFuture<LeaveResult> drained; // guarded by this
+    private @Nullable CompletableFuture<LeaveResult> left; // guarded by this
+
+    /** @param handOff starts the hand-off of ring keys; idempotent */
+    GracefulLeave(
+            String name,
+            Driver driver,
+            ListenerRegistry listeners,
+            Supplier<CompletableFuture<Void>> handOff,
+            Duration drainTimeout) {
+        this.name = name;
+        this.driver = driver;
+        this.listeners = listeners;
+        this.handOff = handOff;
+        this.drainTimeoutNanos = Math.min(TimeUnit.NANOSECONDS.convert(drainTimeout), Long.MAX_VALUE / 4);
+    }
+
+    /** Starts the leave, or repeats the steps that failed. */
+    synchronized CompletableFuture<LeaveResult> start() {
+        if (left == null || left.isCompletedExceptionally())
+            left = drain().thenCompose(result -> driver.command(new MemberCommand.Leave(), done -> result));
+        return left.copy();
+    }
+
+    private synchronized CompletableFuture<LeaveResult> drain() {
+        if (drained == null || drained.isCompletedExceptionally())
+            drained = handOff.get()
+                    .thenCompose(done -> driver.command(
+                            new Drain.Start(drainTimeoutNanos), result -> report((Drain.Result) result)));
+        return drained;
+    }
+
+    /** Leaves, and blocks until that has succeeded, failed or timed out. */
+    void await() {
+        try {
+            handOff.get().get();
+            drain().get(drainTimeoutNanos + ANNOUNCE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+            start().get(ANNOUNCE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            LOG.warn("{} was interrupted while leaving; its latest writes may be lost", name);
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.warn("{} closed without a graceful leave: {}", name, e.toString());
+        }
+    }
+
+    private LeaveResult report(Drain.Result drain) {
+        LeaveResult result = new LeaveResult(drain.unconfirmed(), drain.missing());
+        if (result.isDrained()) return result;
+        listeners.publish(result);
+        boolean isLastMember = drain.missing().isEmpty() && !drain.timedOut();
+        LOG.atLevel(isLastMember ? Level.INFO : Level.WARN)
+                .log(
+                        "{} leaves with data that no staying member has confirmed: {}{}",
+                        name,
+                        abbreviate(drain.unconfirmed(), "; "),
+                        drain.missing().isEmpty() ? "" : "; missing: " + abbreviate(drain.missing(), ", "));
+        return result;
+    }
+
+    private static String abbreviate(List<String> items, String separator) {
+        int shown = Math.min(items.size(), MAX_LOGGED_ITEMS);
+        return String.join(separator, items.subList(0, shown))
+                + (shown < items.size() ? " and " + (items.size() - shown) + " more" : "");
+    }
+}
