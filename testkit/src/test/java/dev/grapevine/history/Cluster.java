@@ -33,6 +33,9 @@ final class Cluster implements AutoCloseable {
     static final double SYNC_TIMEOUT = 30;
     private static final String SERVICE = "pods";
 
+    /** Longer than any partition, since a node that reaches no seed for this long rightly assumes a cold start. */
+    private static final Duration COLD_START_TIMEOUT = Duration.ofSeconds(90);
+
     /** The process starts. */
     record Started(int host, boolean keptDisk) {}
 
@@ -161,7 +164,8 @@ final class Cluster implements AutoCloseable {
         bootingHost = host;
         Pod pod = pods.get(host);
         Grapevine.Builder builder =
-                Grapevine.builder(pod.name()).seeds(SERVICE + ":7946").stateBytesPerSecond(plan.stateBytesPerSecond());
+                Grapevine.builder(pod.name()).seeds(SERVICE + ":7946")
+.coldStartTimeout(COLD_START_TIMEOUT).stateBytesPerSecond(plan.stateBytesPerSecond());
         if (plan.zones() > 0) builder.tags(Map.of("zone", "zone" + host % plan.zones()));
         if (disks != null) builder.dataDirectory(disks.resolve("disk" + pod.disk()));
         return builder;

@@ -20,7 +20,7 @@ import java.util.Set;
 /** Membership, readiness, waits and shutdown. */
 final class LifecycleInvariants {
     /** Allows for a slow clock, and for the time until a process notices a deadline. */
-    private static final double SLACK = 1;
+    private static final double SLACK = 1.1;
 
     static final List<Invariant> ALL = List.of(
             new Invariant("members-converge", LifecycleInvariants::membersConverge),
@@ -88,8 +88,7 @@ final class LifecycleInvariants {
     private static void waitsEnd(History history, Verdict verdict) {
         for (Call<History.Timed> wait : history.calls(History.Timed.class)) {
             double deadline = wait.invokedAt
-                    + wait.operation.timeout()
-                    + SLACK
+                    + wait.operation.timeout() * SLACK
                     + history.frozenAfter(wait.caller, wait.invokedAt);
             boolean wasKilled = wait.caller.closingAt == Instance.NEVER && wait.caller.endedAt <= deadline;
             if (!wasKilled && deadline <= history.end())

@@ -22,7 +22,7 @@ import java.util.random.RandomGenerator;
 final class Nemesis {
     private static final int MAX_RUNNING = 12;
     private static final int MAX_HOSTS = 24;
-    private static final long MAX_DRIFT_PPB = 10_000_000;
+    private static final long PERCENT_PPB = 10_000_000;
 
     /** No fault is in effect any longer. */
     record FaultsEnded() {}
@@ -32,6 +32,9 @@ final class Nemesis {
 
     /** The only fault for so long is a partition between these processes and all others. */
     record Split(List<Instance> side, double seconds) {}
+
+    /** These processes have declared all others failed, and the partition lasts for another three seconds. */
+    record SideFormed(List<Instance> side) {}
 
     private final Cluster cluster;
     private final History history;
@@ -95,7 +98,15 @@ final class Nemesis {
         double seconds = 20;
         history.add(null, new Split(side, seconds));
         block(Partition.isolate(hosts(side)), Partition.Scope.ALL, "partition of " + side, seconds);
-        cluster.sleep(seconds);
+        cluster.sleep(seconds - 3);
+        List<Instance> rest = new ArrayList<>(cluster.active());
+        rest.removeAll(side);
+        for (List<Instance> group : List.of(side, rest)) {
+            List<String> names = group.stream().map(instance -> instance.name).sorted().toList();
+            if (group.stream().allMatch(instance -> Cluster.liveMembers(instance).equals(names)))
+                history.add(null, new SideFormed(group));
+        }
+        cluster.sleep(3);
     }
 
     private void inject(FaultKind kind, double seconds) {
@@ -121,7 +132,7 @@ final class Nemesis {
             case PAUSE -> freeze(victim, false, seconds);
             case SUSPEND -> freeze(victim, true, seconds);
             case CLOCK_JUMP -> jumpClock(victim);
-            case CLOCK_DRIFT -> drift();
+            case CLOCK_DRIFT -> drift(seconds);
             case SLOW_LISTENER -> slowDown(victim, seconds);
         }
     }
@@ -344,11 +355,14 @@ final class Nemesis {
         cluster.disturb(victim, "wall clock jumps by " + jumpMillis + " ms");
     }
 
-    /** Makes each host's clocks fast or slow for good, so that any two rates differ by up to 1 %. */
-    private void drift() {
-        cluster.disturb(null, "clocks drift");
-        for (Host host : cluster.simulation().hosts())
-            cluster.simulation().drift(host, (random.nextBoolean() ? MAX_DRIFT_PPB : -MAX_DRIFT_PPB) / 2);
+    /** Lets clock rates differ by almost 10 % for a while, and by 1 % for good. */
+    private void drift(double seconds) {
+        spreadClockRates(9 * PERCENT_PPB);
+        lasting(null, "clocks drift", seconds, () -> spreadClockRates(PERCENT_PPB));
+    }
+
+    private void spreadClockRates(long ppb) {
+        for (Host host : cluster.simulation().hosts()) cluster.simulation().drift(host, (random.nextBoolean() ? ppb : -ppb) / 2);
     }
 
     // ---- helpers ----

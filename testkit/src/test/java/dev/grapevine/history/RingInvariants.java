@@ -5,6 +5,7 @@ import dev.grapevine.history.Cluster.Leave;
 import dev.grapevine.history.Cluster.Started;
 import dev.grapevine.history.History.Calm;
 import dev.grapevine.history.History.Disturbance;
+import dev.grapevine.history.Nemesis.SideFormed;
 import dev.grapevine.history.Nemesis.Split;
 import dev.grapevine.history.Nemesis.StartedCutOff;
 import dev.grapevine.history.RingWorkload.Owns;
@@ -16,6 +17,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /** Ownership, fencing and failover. */
 final class RingInvariants {
@@ -145,41 +147,30 @@ final class RingInvariants {
 
     private static void majoritySideOwns(History history, Verdict verdict) {
         for (Event<Split> split : history.events(Split.class)) {
+            List<Instance> side = split.fact().side();
             if (!history.isOnlyDisturbance(split.at(), split.fact().seconds() - 1)) continue;
-            long cutOff = split.fact().side().stream()
-                    .filter(instance -> instance.opensRings)
-                    .count();
-            if (cutOff > tolerated(history)) continue;
-            double at = split.at() + split.fact().seconds() - 1;
-            for (List<Tenure> tenures : byKey(history, LEASED))
-                if (tenures.stream().anyMatch(tenure -> tenure.covers(split.at())))
-                    verdict.require(
-                            tenures.stream()
-                                    .anyMatch(tenure -> tenure.covers(at)
-                                            && !split.fact().side().contains(tenure.owner())),
-                            split,
-                            tenures.getFirst().subject(),
-                            () -> "no owner on the larger side at " + at);
+            if (side.stream().filter(instance -> instance.opensRings).count() > tolerated(history)) continue;
+            for (List<Tenure> tenures : byKey(history, LEASED)) {
+                if (!isOwned(tenures, split.at(), owner -> true)) continue;
+                for (double after : List.of(CRASH_FAILOVER, split.fact().seconds() - 1))
+                    verdict.require(isOwned(tenures, split.at() + after, owner -> !side.contains(owner)),
+                            split, tenures.getFirst().subject(), () -> "no owner on the larger side after " + after + " s");
+            }
         }
     }
 
     private static void availableWithoutQuorum(History history, Verdict verdict) {
-        for (Event<Split> split : history.events(Split.class)) {
-            if (!history.isOnlyDisturbance(split.at(), split.fact().seconds() - 1)) continue;
-            double at = split.at() + split.fact().seconds() - 1;
+        for (Event<SideFormed> formed : history.events(SideFormed.class)) {
+            List<Instance> side = formed.fact().side();
+            if (side.stream().noneMatch(instance -> instance.opensRings)) continue;
             for (List<Tenure> tenures : byKey(history, OPEN))
-                for (Tenure before : tenures) {
-                    if (!before.covers(split.at())) continue;
-                    boolean side = split.fact().side().contains(before.owner());
-                    verdict.require(
-                            tenures.stream()
-                                    .anyMatch(tenure -> tenure.covers(at)
-                                            && split.fact().side().contains(tenure.owner()) == side),
-                            split,
-                            before.subject(),
-                            () -> "no owner on the side of " + before.owner() + " at " + at);
-                }
+                verdict.require(isOwned(tenures, formed.at() + 2, side::contains), formed,
+                        tenures.isEmpty() ? "Owns" : tenures.getFirst().subject(), () -> "a key has no owner on this side");
         }
+    }
+
+    private static boolean isOwned(List<Tenure> tenures, double at, Predicate<Instance> owner) {
+        return tenures.stream().anyMatch(tenure -> tenure.covers(at) && owner.test(tenure.owner()));
     }
 
     private static void unjoinedOwnsNothing(History history, Verdict verdict) {
