@@ -52,6 +52,10 @@ final class RpcChannel {
 
     final String peer;
     final Session session;
+
+    /** Whether it was opened before the peer's session was known, so that any session may accept its first frames. */
+    final boolean openedBlindly;
+
     Session peerSession;
     Address address;
     long queuedBytes; // payloads of unsent and unacked frames
@@ -83,6 +87,7 @@ final class RpcChannel {
         this.session = session;
         this.peer = peer;
         this.peerSession = peerSession;
+        this.openedBlindly = peerSession.number() == 0;
         this.address = address;
         this.timers = timers;
     }

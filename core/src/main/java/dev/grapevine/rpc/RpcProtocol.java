@@ -265,7 +265,14 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             remove(previous, restarted ? RpcStatus.RESTARTED : RpcStatus.MEMBER_GONE, context, effects);
         }
         Member self = context.self();
-        Session session = new Session(self.generation(), ++sessions);
+        // Frames that named the peer's old session cannot reach its new one, so ours may stay. If both sides always
+        // answered a new session with a new one, they would never settle.
+        boolean keepsSession = previous != null
+                && !previous.openedBlindly
+                && peerSession.number() > 0
+                && previous.session.generation() == self.generation();
+        Session session =
+                previous != null && keepsSession ? previous.session : new Session(self.generation(), ++sessions);
         RpcChannel channel = new RpcChannel(self.name(), session, peer, peerSession, address, timers);
         channels.put(peer, channel);
         return channel;
@@ -288,6 +295,9 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                 ? channels.size() >= context.liveMembers() + MAX_UNKNOWN_PEERS
                 : member.generation() > remoteSession.generation()) return;
         RpcChannel channel = channels.get(peer);
+        long addressee = message.to().generation();
+        if (addressee != context.self().generation() && (channel == null || addressee != channel.session.generation()))
+            return; // for an earlier process at this address, which may have had another name
         if (channel != null && remoteSession.compareTo(channel.peerSession) < 0) return; // from an earlier session
         if (channel == null || !channel.peerSession.matches(remoteSession))
             channel = openChannel(peer, remoteSession, from, context, effects);

@@ -163,9 +163,10 @@ final class Cluster implements AutoCloseable {
     private Grapevine.Builder builder(int host) {
         bootingHost = host;
         Pod pod = pods.get(host);
-        Grapevine.Builder builder =
-                Grapevine.builder(pod.name()).seeds(SERVICE + ":7946")
-.coldStartTimeout(COLD_START_TIMEOUT).stateBytesPerSecond(plan.stateBytesPerSecond());
+        Grapevine.Builder builder = Grapevine.builder(pod.name())
+                .seeds(SERVICE + ":7946")
+                .coldStartTimeout(COLD_START_TIMEOUT)
+                .stateBytesPerSecond(plan.stateBytesPerSecond());
         if (plan.zones() > 0) builder.tags(Map.of("zone", "zone" + host % plan.zones()));
         if (disks != null) builder.dataDirectory(disks.resolve("disk" + pod.disk()));
         return builder;

@@ -102,8 +102,10 @@ final class Nemesis {
         List<Instance> rest = new ArrayList<>(cluster.active());
         rest.removeAll(side);
         for (List<Instance> group : List.of(side, rest)) {
-            List<String> names = group.stream().map(instance -> instance.name).sorted().toList();
-            if (group.stream().allMatch(instance -> Cluster.liveMembers(instance).equals(names)))
+            List<String> names =
+                    group.stream().map(instance -> instance.name).sorted().toList();
+            if (group.stream()
+                    .allMatch(instance -> Cluster.liveMembers(instance).equals(names)))
                 history.add(null, new SideFormed(group));
         }
         cluster.sleep(3);
@@ -362,7 +364,8 @@ final class Nemesis {
     }
 
     private void spreadClockRates(long ppb) {
-        for (Host host : cluster.simulation().hosts()) cluster.simulation().drift(host, (random.nextBoolean() ? ppb : -ppb) / 2);
+        for (Host host : cluster.simulation().hosts())
+            cluster.simulation().drift(host, (random.nextBoolean() ? ppb : -ppb) / 2);
     }
 
     // ---- helpers ----

@@ -153,8 +153,11 @@ final class RingInvariants {
             for (List<Tenure> tenures : byKey(history, LEASED)) {
                 if (!isOwned(tenures, split.at(), owner -> true)) continue;
                 for (double after : List.of(CRASH_FAILOVER, split.fact().seconds() - 1))
-                    verdict.require(isOwned(tenures, split.at() + after, owner -> !side.contains(owner)),
-                            split, tenures.getFirst().subject(), () -> "no owner on the larger side after " + after + " s");
+                    verdict.require(
+                            isOwned(tenures, split.at() + after, owner -> !side.contains(owner)),
+                            split,
+                            tenures.getFirst().subject(),
+                            () -> "no owner on the larger side after " + after + " s");
             }
         }
     }
@@ -164,8 +167,11 @@ final class RingInvariants {
             List<Instance> side = formed.fact().side();
             if (side.stream().noneMatch(instance -> instance.opensRings)) continue;
             for (List<Tenure> tenures : byKey(history, OPEN))
-                verdict.require(isOwned(tenures, formed.at() + 2, side::contains), formed,
-                        tenures.isEmpty() ? "Owns" : tenures.getFirst().subject(), () -> "a key has no owner on this side");
+                verdict.require(
+                        isOwned(tenures, formed.at() + 2, side::contains),
+                        formed,
+                        tenures.isEmpty() ? "Owns" : tenures.getFirst().subject(),
+                        () -> "a key has no owner on this side");
         }
     }
 

@@ -81,7 +81,7 @@ final class StateWorkload implements Workload {
     private final RandomGenerator random;
     private final Map<String, Integer> changes = new TreeMap<>(); // by counter
     private int values;
-private boolean isBig;
+    private boolean isBig;
 
     StateWorkload(Cluster cluster) {
         this.cluster = cluster;
@@ -93,7 +93,7 @@ private boolean isBig;
     /** In some runs, writes so much that a new member needs seconds to catch up. */
     void preload() {
         int keys = cluster.pick(List.of(0, 0, 0, 0, 0, 0, 0, 150, 150, 150, 1100));
-isBig = keys > 1000;
+        isBig = keys > 1000;
         if (keys == 0) return;
         for (int i = 0; i < keys; i++)
             map(cluster.pick(cluster.active()), "bulk").put("b" + i, new byte[900]);
@@ -137,7 +137,7 @@ isBig = keys > 1000;
 
     @Override
     public void duringJoin(Instance instance) {
-if (isBig) for (int i = 0; i < 2; i++) append(instance, 0, null);
+        if (isBig) for (int i = 0; i < 2; i++) append(instance, 0, null);
     }
 
     /** Overwrites one register in the healthy cluster, and waits for one more key. */

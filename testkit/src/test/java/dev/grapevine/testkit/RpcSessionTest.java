@@ -1,0 +1,65 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Two members whose RPC sessions disagree settle on new ones, instead of answering each reset with another. */
+class RpcSessionTest {
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void aRequestForTheEarlierTenantOfAnAddressDoesNoHarm(long seed) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, seed)) {
+            int[] starts = {0};
+            cluster.settings(index -> Grapevine.builder("pod-" + starts[0]++));
+            cluster.deploy(node -> node.rpc().onRequest("echo", request -> request.respond(request.bytes())));
+            cluster.awaitJoined();
+            cluster.node(0).rpc().request("pod-2", "echo", "first").join();
+            cluster.runFor(Duration.ofSeconds(1));
+
+            cluster.restart(2);
+            cluster.node(0).rpc().request("pod-2", "echo", "to the dead");
+
+            assertSettles(cluster);
+        }
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void aSessionThatOnlyOneSideHasForgottenIsReplacedOnce(long seed) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, seed)) {
+            cluster.deploy(node -> node.rpc().onRequest("echo", request -> request.respond(request.bytes())));
+            cluster.awaitJoined();
+            cluster.node(0).rpc().request("node-2", "echo", "first").join();
+            cluster.pause(2);
+            cluster.runFor(Duration.ofSeconds(30));
+            cluster.node(0).forceLeave("node-2").join();
+            cluster.eventually(
+                    "node-2 is forgotten",
+                    Duration.ofDays(2),
+                    () -> cluster.node(0).member("node-2").isEmpty());
+
+            cluster.resume(2);
+            cluster.node(2).rpc().request("node-0", "echo", "in the old session");
+
+            assertSettles(cluster);
+        }
+    }
+
+    private static void assertSettles(SimulatedCluster cluster) {
+        cluster.runFor(Duration.ofSeconds(10));
+        cluster.awaitJoined();
+        long before = cluster.node(0).metrics().get("udp_packets_out");
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(cluster.node(0).metrics().get("udp_packets_out") - before).isLessThan(50);
+        assertThat(cluster.node(0)
+                        .rpc()
+                        .request(cluster.node(2).name(), "echo", "again")
+                        .join()
+                        .asString())
+                .isEqualTo("again");
+    }
+}
