@@ -12,6 +12,7 @@ import dev.grapevine.membership.MembershipEvent.Rejoined;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationEnded;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationStarted;
 import dev.grapevine.stack.NodeEvent.PacketsRejected;
+import dev.grapevine.state.StateEvent;
 import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,6 +108,17 @@ final class EventLogger {
                         "lost messages " + lost.first() + " to " + lost.last() + " from "
                                 + lost.publisher().origin() + " on topic "
                                 + lost.publisher().topic());
+            case StateEvent.ValueLost value -> {
+                LostValue lost = LostValue.of(value);
+                write(
+                        Level.WARN,
+                        "no reachable member has the " + lost.sizeBytes() + " bytes of " + lost.collection() + "/"
+                                + lost.key() + "; the key shows its previous value or a later one");
+            }
+            case StateEvent.CapacityExceeded(long bytes, long limit) ->
+                write(
+                        Level.ERROR,
+                        "ignoring updates of replicated state: it has " + bytes + " bytes, the limit is " + limit);
             case TopicEvent.Missed missed ->
                 write(
                         Level.WARN,

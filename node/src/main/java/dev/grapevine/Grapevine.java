@@ -10,6 +10,7 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.rpc.RequestReceived;
@@ -200,6 +201,11 @@ public final class Grapevine implements AutoCloseable {
         return router.live();
     }
 
+    /** Like {@link #awaitMembers(int, Duration)}, with a timeout of 30 s. */
+    public void awaitMembers(int count) {
+        awaitMembers(count, Waits.DEFAULT_TIMEOUT);
+    }
+
     /**
      * Blocks until at least {@code count} members are live, including this node.
      *
@@ -207,10 +213,19 @@ public final class Grapevine implements AutoCloseable {
      */
     public void awaitMembers(int count, Duration timeout) {
         if (!waitFor(() -> router.live() >= count, timeout)) {
-            throw new ClusterTimeoutException(name + " timed out after " + timeout.toMillis() + " ms waiting for "
-                    + count + " live members; it sees " + router.live()
-                    + nameConflict().map(conflict -> ": " + conflict).orElse(""));
+            throw new ClusterTimeoutException(
+                    name + " timed out after " + timeout.toMillis() + " ms waiting for "
+                            + count + " live members; it sees " + router.live()
+                            + nameConflict().map(conflict -> ": " + conflict).orElse(""),
+                    failedMembers());
         }
+    }
+
+    private List<String> failedMembers() {
+        return members().stream()
+                .filter(member -> member.status() == Status.FAILED)
+                .map(Member::name)
+                .toList();
     }
 
     /** Returns a description of the name conflict that keeps this node out of the cluster; empty if there is none. */
@@ -227,8 +242,10 @@ public final class Grapevine implements AutoCloseable {
      */
     public void awaitMembers(Predicate<? super List<Member>> condition, Duration timeout) {
         if (!waitFor(() -> condition.test(members()), timeout)) {
-            throw new ClusterTimeoutException(name + " timed out after " + timeout.toMillis()
-                    + " ms waiting for the condition; members: " + members());
+            throw new ClusterTimeoutException(
+                    name + " timed out after " + timeout.toMillis() + " ms waiting for the condition; members: "
+                            + members(),
+                    failedMembers());
         }
     }
 

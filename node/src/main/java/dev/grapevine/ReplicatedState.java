@@ -1,6 +1,11 @@
 package dev.grapevine;
 
+import dev.grapevine.state.StateEvent;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,14 +57,43 @@ public final class ReplicatedState {
     }
 
     /**
+     * Adds a listener for values above 1 KiB whose bytes no reachable member has, usually because the writer crashed
+     * while sending them. The key shows its previous value or a later one. If a holder returns before the key is
+     * written again, the value appears after all.
+     */
+    public Subscription onValueLost(Consumer<? super LostValue> listener) {
+        return replica.listeners().add("lost values", StateEvent.ValueLost.class::isInstance, event -> {
+            if (event instanceof StateEvent.ValueLost lost) listener.accept(LostValue.of(lost));
+        });
+    }
+
+    /** Like {@link #flush(Duration)}, with a timeout of 30 s. */
+    public CompletableFuture<Void> flush() {
+        return flush(Waits.DEFAULT_TIMEOUT);
+    }
+
+    /**
      * Fsyncs all writes whose futures have completed to the {@link Grapevine.Builder#dataDirectory data directory}.
      *
+     * @param timeout after which the future fails with a {@link ClusterTimeoutException} that names this node
      * @return fails on a disk error, or with {@link IllegalStateException} if the node has no data directory
      */
-    public CompletableFuture<Void> flush() {
+    public CompletableFuture<Void> flush(Duration timeout) {
         if (store == null)
             return CompletableFuture.failedFuture(
                     new IllegalStateException("cannot flush: " + replica.owner() + " has no dataDirectory"));
-        return replica.driver().adopt(store.flush());
+        CompletableFuture<Void> flushed = replica.driver().adopt(store.flush());
+        if (flushed.isDone()) return flushed;
+        CompletableFuture<Void> timer = replica.driver().promise();
+        timer.orTimeout(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS)
+                .whenComplete((cancelled, timedOut) -> {
+                    if (timedOut == null) return;
+                    String message = "the disk did not complete a flush within " + timeout.toMillis() + " ms";
+                    var failure = new ClusterTimeoutException(message, List.of(replica.owner()));
+                    // The caller's stages must not run on the JDK's timer thread.
+                    replica.driver().executor().execute(() -> flushed.completeExceptionally(failure));
+                });
+        flushed.whenComplete((result, failure) -> timer.complete(null));
+        return flushed;
     }
 }

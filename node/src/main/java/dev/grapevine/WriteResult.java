@@ -4,7 +4,9 @@ import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.ReplicationProgress;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** A write that was applied to the local replica. It replicates asynchronously; use this object to wait for that. */
 public final class WriteResult {
@@ -16,40 +18,66 @@ public final class WriteResult {
         this.driver = driver;
     }
 
+    /** Like {@link #replicatedToAll(Duration)}, with a timeout of 30 s. */
+    public CompletableFuture<ReplicationResult> replicatedToAll() {
+        return replicatedToAll(Waits.DEFAULT_TIMEOUT);
+    }
+
     /**
      * Returns a future that completes when every live member has this write or one that supersedes it. Members that
-     * join meanwhile are included, and those that leave or fail are not; see {@link ReplicationResult#viewChanged}. A member counts
-     * only once it also has all of this node's earlier writes of the same kind (shared collections, or node state),
-     * including large values.
+     * join meanwhile are included, and those that leave or fail are not; see {@link ReplicationResult#viewChanged}. A
+     * member counts only once it also has all of this node's earlier writes of the same kind (shared collections, or node
+     * state), including large values.
+     *
+     * <p>It does not complete while half of the members or more have failed and no others have taken their places,
+     * because this node may then be in a minority partition.
+     *
+     * @param timeout after which the future fails with a {@link ClusterTimeoutException}; the write keeps replicating
      */
-    public CompletableFuture<ReplicationResult> replicatedToAll() {
-        return whenReplicated(-1);
+    public CompletableFuture<ReplicationResult> replicatedToAll(Duration timeout) {
+        return whenReplicated(-1, timeout);
+    }
+
+    /** Like {@link #replicatedToQuorum(Duration)}, with a timeout of 30 s. */
+    public CompletableFuture<ReplicationResult> replicatedToQuorum() {
+        return replicatedToQuorum(Waits.DEFAULT_TIMEOUT);
     }
 
     /**
      * Returns a future that completes when a majority of all known members, including failed ones, has this write. A
-     * node with seeds must first contact another member. Reaped members do not count; see {@link
-     * Grapevine.Builder#reapFailedAfter}.
+     * node with seeds must first contact another member. A failed member stops counting when another member takes its
+     * address, or when it is reaped; see {@link Grapevine.Builder#reapFailedAfter} and {@link Grapevine#forceLeave}.
+     *
+     * @param timeout after which the future fails with a {@link ClusterTimeoutException}; the write keeps replicating
      */
-    public CompletableFuture<ReplicationResult> replicatedToQuorum() {
-        return whenReplicated(0);
+    public CompletableFuture<ReplicationResult> replicatedToQuorum(Duration timeout) {
+        return whenReplicated(0, timeout);
+    }
+
+    /** Like {@link #replicatedTo(int, Duration)}, with a timeout of 30 s. */
+    public CompletableFuture<ReplicationResult> replicatedTo(int members) {
+        return replicatedTo(members, Waits.DEFAULT_TIMEOUT);
     }
 
     /**
      * Returns a future that completes when {@code members} live members have this write.
      *
-     * @param members including this node, {@code >= 1}; the future fails if the cluster has fewer
+     * @param members including this node, {@code >= 1}; the future fails at once if fewer are live
+     * @param timeout after which the future fails with a {@link ClusterTimeoutException}; the write keeps replicating
      */
-    public CompletableFuture<ReplicationResult> replicatedTo(int members) {
+    public CompletableFuture<ReplicationResult> replicatedTo(int members, Duration timeout) {
         if (members < 1) throw new IllegalArgumentException("members must be at least 1: " + members);
-        return whenReplicated(members);
+        return whenReplicated(members, timeout);
     }
 
-    private CompletableFuture<ReplicationResult> whenReplicated(int members) {
-        return driver.command(new StateCommand.AwaitReplication(update, members), result -> {
-            ReplicationProgress status = (ReplicationProgress) result;
-            return new ReplicationResult(status.members(), status.replicas(), status.viewChanged());
-        });
+    private CompletableFuture<ReplicationResult> whenReplicated(int members, Duration timeout) {
+        long timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
+        return driver.command(new StateCommand.AwaitReplication(update, members, timeoutNanos))
+                .thenApply(result -> {
+                    Waits.throwIfTimedOut(result, "the replication of " + this, timeout);
+                    ReplicationProgress status = (ReplicationProgress) result;
+                    return new ReplicationResult(status.members(), status.replicas(), status.viewChanged());
+                });
     }
 
     /** Returns the key and version of the write. */

@@ -99,6 +99,30 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return true;
     }
 
+    /** Returns the large values whose bytes are missing. */
+    List<ContentId> missingValues() {
+        if (isComplete()) return List.of();
+        List<ContentId> missing = new ArrayList<>(1);
+        for (Sibling sibling : siblings) {
+            ContentId id = sibling.value().id();
+            if (id != null && !sibling.value().isPresent()) missing.add(id);
+        }
+        return missing;
+    }
+
+    /** Returns the siblings whose bytes are available. */
+    List<Sibling> presentSiblings() {
+        return siblings.stream().filter(sibling -> sibling.value().isPresent()).toList();
+    }
+
+    /** Returns this entry's large value with its bytes; null if it has none with that id. */
+    @Nullable
+    Value value(ContentId id) {
+        for (Sibling sibling : siblings)
+            if (id.equals(sibling.value().id()) && sibling.value().isPresent()) return sibling.value();
+        return null;
+    }
+
     /** Returns a copy in which the missing bytes of large values are filled in from {@code lookup}. */
     Entry withLoadedValues(Function<ContentId, @Nullable Value> lookup) {
         if (isComplete()) return this;

@@ -1,37 +1,62 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.state.StateMessage.Locate;
+import dev.grapevine.state.StateMessage.Located;
 import dev.grapevine.state.StateMessage.Transfer;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
 import dev.grapevine.transfer.ContentTransfer;
 import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches and serves the bytes of large values. Deltas have priority in the byte budget; large values get the rest. */
+/**
+ * Fetches and serves the bytes of large values. Deltas have priority in the byte budget; large values get the rest.
+ *
+ * <p>When a download stalls, this node asks all live members for the value. If none has it, the value is lost (see
+ * {@link LostValues}). The replies carry what those members show instead, so that a newcomer shows the same.
+ */
 final class LargeValueFetcher implements ContentTransfer.Owner {
-    private static final int LOST_AFTER_INTERVALS =
-            100; // gossip intervals without a chunk from any peer before a value may be declared lost
+    private static final int STALLED_INTERVALS = 10; // gossip intervals without a chunk before all members are asked
+    private static final int SILENT_INTERVALS = 15; // until a member that does not reply counts as unreachable
+    private static final int RETRY_INTERVALS = 25; // between questions about a lost value to a random member
+    private static final int MAX_QUESTIONS = 128; // per interval
+    private static final int MAX_PREVIOUS_ENTRIES = 1024; // per reply
 
     private final StateReplica replica;
+    private final StateStore store;
     private final ContentTransfer transfers;
     private final Map<ContentId, Missing> missing = new LinkedHashMap<>();
+    private final Map<StateKey, Entry> previous = new TreeMap<>(); // what peers show for pending keys
+    private final Map<Address, Long> silentSinceNanos = new HashMap<>(); // of peers that were asked; never iterated
+    private long nextSearchNanos = Long.MAX_VALUE;
+    private long nextRetryNanos;
+    private int questionsLeft;
 
-    /** A missing value. {@code peersWithout} have reported since {@code sinceNanos} that they do not have it. */
-    private record Missing(long sinceNanos, Set<Address> peersWithout) {
+    /** The search for one value since its last sign of progress. */
+    private static final class Missing {
+        final long sinceNanos;
+        final Set<Address> peersWithout = new HashSet<>(); // never iterated
+        boolean isStalled; // some holder has failed
+        boolean isUnavailable; // every reachable member lacks it
+
         Missing(long nowNanos) {
-            this(nowNanos, new HashSet<>());
+            sinceNanos = nowNanos;
         }
     }
 
     LargeValueFetcher(StateReplica replica) {
         this.replica = replica;
+        store = replica.store;
         StateSettings settings = replica.settings;
         long chunkNanos = (long) (ContentId.CHUNK_BYTES * 1e9 / settings.bytesPerSecond());
         transfers = new ContentTransfer(this, ContentId.MAX_BYTES, 5 * settings.intervalNanos() + 4 * chunkNanos);
@@ -39,8 +64,18 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
 
     @Override
     public @Nullable Content content(ContentId id) {
-        Value value = replica.store.largeValues.get(id);
+        Value value = value(id);
         return value == null ? null : value.content();
+    }
+
+    /** Returns a current value, or a previous one that is still visible; null if this node lacks the bytes. */
+    private @Nullable Value value(ContentId id) {
+        if (store.largeValues.ids().contains(id)) return store.largeValues.get(id);
+        for (StateKey key : store.pending.keySet()) {
+            Value value = store.visible.get(key).value(id);
+            if (value != null) return value;
+        }
+        return null;
     }
 
     @Override
@@ -56,64 +91,150 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
 
     /** Fetches the values that became missing with the last message. */
     void fetch(Address from) {
-        for (ContentId id : replica.store.largeValues.pollNewlyMissing()) fetch(id, from);
+        if (!silentSinceNanos.isEmpty()) silentSinceNanos.remove(from);
+        for (ContentId id : store.largeValues.pollNewlyMissing()) {
+            missing.computeIfAbsent(id, key -> new Missing(replica.nowNanos));
+            transfers.fetch(id, from, replica.nowNanos);
+            scheduleSearch(1);
+        }
     }
 
-    private void fetch(ContentId id, @Nullable Address from) {
-        missing.computeIfAbsent(id, key -> new Missing(replica.nowNanos));
-        if (from != null) transfers.fetch(id, from, replica.nowNanos);
-        scheduleSearch();
+    /** Looks for missing values on members that have joined, restarted or returned. */
+    void onArrivals(List<Address> arrivals) {
+        if (store.pending.isEmpty()) return;
+        Set<Address> unchanged = new HashSet<>(replica.members.livePeers());
+        arrivals.forEach(unchanged::remove);
+        for (Missing value : missing.values()) value.peersWithout.retainAll(unchanged);
+        silentSinceNanos.keySet().retainAll(unchanged);
+        scheduleSearch(1);
     }
 
-    private void scheduleSearch() {
-        replica.setIfUnset(StateReplica.Timer.SEARCH, replica.nowNanos + replica.settings.intervalNanos());
+    void scheduleSearch(int intervals) {
+        nextSearchNanos = Math.min(nextSearchNanos, replica.nowNanos + intervals * replica.settings.intervalNanos());
+        replica.timers.set(StateReplica.Timer.SEARCH, nextSearchNanos);
     }
 
-    /** Adds another holder for each missing value, cancels unneeded transfers, and deletes lost values. */
+    private boolean hasPassed(int intervals, long sinceNanos) {
+        return replica.nowNanos - sinceNanos >= intervals * replica.settings.intervalNanos();
+    }
+
+    /** Adds another holder for each missing value, cancels unneeded transfers, and detects lost values. */
     void search() {
-        Set<ContentId> needed = new HashSet<>(replica.store.largeValues.missing());
+        nextSearchNanos = Long.MAX_VALUE;
+        questionsLeft = MAX_QUESTIONS;
+        previous.keySet().removeIf(key -> !store.lostValues.needsPrevious(key));
+        Set<ContentId> needed = new LinkedHashSet<>(store.largeValues.missing());
+        previous.forEach((key, entry) -> {
+            if (isUnavailable(store.getMerged(key))) needed.addAll(entry.missingValues());
+        });
         for (ContentId id : List.copyOf(missing.keySet())) {
-            Missing value = missing.get(id);
-            if (value != null && needed.contains(id) && isLost(id, value)) deleteLost(id);
-            else if (needed.contains(id)) continue;
+            if (needed.contains(id)) continue;
             missing.remove(id);
             transfers.cancel(id, replica.nowNanos);
         }
-        for (ContentId id : replica.store.largeValues.missing()) fetch(id, replica.randomPeer());
-        if (!missing.isEmpty()) scheduleSearch();
+        Address retry = replica.nowNanos >= nextRetryNanos && store.largeValues.hasLost() ? replica.randomPeer() : null;
+        if (retry != null) {
+            nextRetryNanos = replica.nowNanos + RETRY_INTERVALS * replica.settings.intervalNanos();
+            silentSinceNanos.remove(retry);
+        }
+        boolean isBusy = false;
+        for (ContentId id : needed) {
+            Missing value = missing.computeIfAbsent(id, key -> new Missing(replica.nowNanos));
+            if (value.isUnavailable && retry != null) value.peersWithout.remove(retry);
+            isBusy |= search(id, value);
+        }
+        for (ContentId id : needed) isBusy |= declareIfLost(id);
+        adoptPrevious();
+        if (missing.isEmpty()) silentSinceNanos.clear();
+        else scheduleSearch(isBusy ? 1 : RETRY_INTERVALS);
     }
 
-    // Returns whether a value is lost. Never true while a member is unreachable, because it may have the bytes.
-    private boolean isLost(ContentId id, Missing value) {
-        if (replica.nowNanos - value.sinceNanos < LOST_AFTER_INTERVALS * replica.settings.intervalNanos()) return false;
-        if (!replica.members.allLive()) return false;
-        if (!value.peersWithout.containsAll(replica.members.livePeers())) return false;
-        for (StateKey key : keysWaitingFor(id))
-            for (Sibling sibling : replica.store.getMerged(key).siblings())
-                if (id.equals(sibling.value().id()) && !replica.members.hasEnded(sibling.origin())) return false;
+    /** Returns whether the search goes on. */
+    private boolean search(ContentId id, Missing value) {
+        if (!value.isUnavailable) {
+            Address peer = replica.randomPeer();
+            if (peer == null) value.isStalled = true;
+            else transfers.fetch(id, peer, replica.nowNanos);
+            if (!value.isStalled || !hasPassed(STALLED_INTERVALS, value.sinceNanos)) return true;
+        }
+        boolean hasOpenQuestions = false;
+        for (Address peer : replica.members.livePeers()) {
+            Long sinceNanos = silentSinceNanos.get(peer);
+            if (value.peersWithout.contains(peer) || sinceNanos != null && hasPassed(SILENT_INTERVALS, sinceNanos))
+                continue;
+            hasOpenQuestions = true;
+            if (questionsLeft-- <= 0) break;
+            silentSinceNanos.putIfAbsent(peer, replica.nowNanos);
+            replica.send(peer, new Locate(id));
+        }
+        if (hasOpenQuestions || value.isUnavailable) return hasOpenQuestions;
+        value.isUnavailable = true;
+        transfers.cancel(id, replica.nowNanos);
         return true;
     }
 
-    private List<StateKey> keysWaitingFor(ContentId id) {
-        List<StateKey> keys = new ArrayList<>();
-        replica.store.pending.forEach((key, entry) -> {
-            if (entry.siblings().stream()
-                    .anyMatch(sibling -> id.equals(sibling.value().id()))) keys.add(key);
-        });
-        return keys;
+    private boolean isUnavailable(ContentId id) {
+        Missing value = missing.get(id);
+        return value != null && value.isUnavailable;
     }
 
-    /** Deletes a lost value from the shared entries. Node state expires with its owner instead. */
-    private void deleteLost(ContentId id) {
-        for (StateKey key : keysWaitingFor(id)) {
-            if (!key.isShared()) continue;
-            long version = replica.store.deleteLost(replica.sharedOrigin, key);
-            replica.publish(new StateEvent.ValueLost(new LocalWrite(key, replica.sharedOrigin, version)));
-            replica.onLocalWrite(replica.sharedOrigin);
-        }
+    private boolean isUnavailable(Entry entry) {
+        return entry.missingValues().stream().allMatch(this::isUnavailable);
+    }
+
+    /**
+     * Declares an unavailable value lost, once the previous values are here: a newcomer may then become ready.
+     *
+     * @return whether it still waits for those
+     */
+    private boolean declareIfLost(ContentId id) {
+        if (!isUnavailable(id) || store.largeValues.isLost(id)) return false;
+        List<StateKey> keys = store.largeValues.keysWaitingFor(id);
+        for (StateKey key : keys) if (!isUnavailable(previous.getOrDefault(key, Entry.ABSENT))) return true;
+        if (keys.isEmpty()) return false;
+        store.lostValues.onLost(id);
+        adoptPrevious();
+        for (StateKey key : keys) replica.publish(new StateEvent.ValueLost(key, id.sizeBytes()));
+        replica.onRemoteUpdate();
+        return false;
+    }
+
+    private void adoptPrevious() {
+        previous.entrySet().removeIf(item -> {
+            if (!item.getValue().isComplete() || !store.lostValues.hasGivenWay(item.getKey())) return false;
+            store.lostValues.adoptPrevious(item.getKey(), item.getValue());
+            return true;
+        });
     }
 
     // ---- messages ----
+
+    void onMessage(Address from, Locate locate) {
+        List<KeyedEntry> shown = new ArrayList<>();
+        for (StateKey key : store.largeValues.keysWaitingFor(locate.id())) {
+            Entry entry = store.visible.get(key);
+            if (key.isShared() && !entry.equals(Entry.ABSENT) && shown.size() < MAX_PREVIOUS_ENTRIES)
+                shown.add(new KeyedEntry(key, entry));
+        }
+        replica.send(from, new Located(locate.id(), value(locate.id()) != null, shown));
+    }
+
+    void onMessage(Address from, Located located) {
+        Missing value = missing.get(located.id());
+        if (value == null) return;
+        if (located.isPresent()) {
+            missing.put(located.id(), new Missing(replica.nowNanos));
+            transfers.fetch(located.id(), from, replica.nowNanos);
+            scheduleSearch(1);
+            return;
+        }
+        if (value.peersWithout.size() < 2 * replica.members.all().size()) value.peersWithout.add(from);
+        for (KeyedEntry item : located.previous()) {
+            if (!store.lostValues.needsPrevious(item.key())) continue;
+            Entry known = previous.getOrDefault(item.key(), store.visible.get(item.key()));
+            previous.put(item.key(), store.largeValues.withLoadedValues(LostValues.merge(known, item.entry())));
+        }
+    }
 
     void onMessage(Address from, TransferMessage message) {
         Missing value = missing.get(message.id());
@@ -121,7 +242,7 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
             send(from, new TransferMessage.Absent(message.id())); // prevents circular waits among nodes that lack it
             return;
         }
-        if (value != null && message instanceof TransferMessage.Absent) value.peersWithout.add(from);
+        if (value != null && message instanceof TransferMessage.Absent) value.isStalled = true;
         if (value != null && message instanceof TransferMessage.Chunk)
             missing.put(message.id(), new Missing(replica.nowNanos));
         transfers.onMessage(from, message, replica.nowNanos);
@@ -148,10 +269,16 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
                 case ContentTransfer.Effect.Send(Address to, TransferMessage message) -> send(to, message);
                 case ContentTransfer.Effect.Arrived(Content content, Address from) -> {
                     missing.remove(content.id());
-                    replica.store.onValueArrived(content.id(), Value.of(content));
+                    Value value = Value.of(content);
+                    store.onValueArrived(content.id(), value);
+                    previous.replaceAll(
+                            (key, entry) -> entry.withLoadedValues(id -> id.equals(content.id()) ? value : null));
                     replica.onRemoteUpdate();
                 }
-                case ContentTransfer.Effect.Stalled stalled -> {} // the next search adds another holder
+                case ContentTransfer.Effect.Stalled stalled -> { // the next search adds another holder
+                    Missing value = missing.get(stalled.id());
+                    if (value != null) value.isStalled = true;
+                }
             }
         }
     }

@@ -7,7 +7,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * A node's compacted log of one origin's updates. Each key has one slot, at its newest version from this origin. A peer
@@ -67,6 +69,18 @@ final class OriginLog {
         if (!heldKeys.isEmpty())
             for (long version : heldKeys.values()) visibleVersion = Math.min(visibleVersion, version);
         return visibleVersion;
+    }
+
+    /** Like {@link #visibleVersion()}, as if the keys that are {@code ignored} were not held. */
+    long visibleVersion(Predicate<StateKey> ignored) {
+        long visibleVersion = complete;
+        for (Map.Entry<StateKey, Long> held : heldKeys.entrySet())
+            if (held.getValue() < visibleVersion && !ignored.test(held.getKey())) visibleVersion = held.getValue();
+        return visibleVersion;
+    }
+
+    Set<StateKey> heldKeys() {
+        return heldKeys.keySet();
     }
 
     /** Keeps a key's update invisible until the bytes of its large value arrive. */

@@ -4,7 +4,9 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberSnapshot;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,13 +19,25 @@ final class ReplicaMembers {
     private final Set<Origin> writers = new LinkedHashSet<>(); // shared origins of the members' current processes
     private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
     private boolean allLive = true;
+    private int size; // the number of distinct addresses; 0 until it is needed
+    private int peakLive; // the most members that were live at once, less those that have left since
 
     boolean isCurrent(MemberSnapshot latest) {
         return latest == snapshot;
     }
 
-    /** Updates the list. This node, {@code self}, counts as live even while it is leaving. */
-    void update(MemberSnapshot latest, Member self) {
+    /**
+     * Updates the list. This node, {@code self}, counts as live even while it is leaving.
+     *
+     * @return the peers that have joined, restarted or returned
+     */
+    List<Address> update(MemberSnapshot latest, Member self) {
+        List<Address> arrivals = new ArrayList<>();
+        for (Member member : latest.members()) {
+            Member before = byName.get(member.name());
+            boolean isNew = before == null || !before.isLive() || before.generation() != member.generation();
+            if (isNew && member.isLive() && !member.name().equals(self.name())) arrivals.add(member.address());
+        }
         snapshot = latest;
         byName.clear();
         for (Member member : latest.members()) byName.put(member.name(), member);
@@ -34,6 +48,42 @@ final class ReplicaMembers {
             writers.add(new Origin(member.name(), member.generation(), true));
             allLive &= member.isLive();
         }
+        size = 0;
+        return arrivals;
+    }
+
+    /** Tracks the number of live members. Unlike {@link #update}, this sees every input. */
+    void onLiveCount(int live, boolean oneHasLeft) {
+        peakLive = Math.max(live, oneHasLeft ? peakLive - 1 : peakLive);
+    }
+
+    /**
+     * Returns the size of a quorum. Failed members count, so that a minority partition has none. Members with the same
+     * address count once, like a member that restarted under the same name: only one of them can be running.
+     */
+    int quorum() {
+        if (size == 0)
+            size = (int)
+                    byName.values().stream().map(Member::address).distinct().count();
+        return size / 2 + 1;
+    }
+
+    /**
+     * Returns how many members must be live for this node to assume that it is not in a minority partition. Failed
+     * members stop counting as others take their places, so unlike quorums two such sets need not intersect.
+     */
+    int minLive() {
+        return Math.min(quorum(), Math.max(2, peakLive / 2 + 1));
+    }
+
+    /** Returns the names of the failed members whose address no live member has taken. */
+    List<String> unreachable() {
+        Set<Address> inUse = new HashSet<>();
+        for (Member member : byName.values()) if (member.isLive()) inUse.add(member.address());
+        return byName.values().stream()
+                .filter(member -> !inUse.contains(member.address()))
+                .map(Member::name)
+                .toList();
     }
 
     /** Returns all members, failed ones included, ascending by name. */

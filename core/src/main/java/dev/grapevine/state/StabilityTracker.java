@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Convergence;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.TimedOut;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,6 +46,7 @@ final class StabilityTracker {
     private LiveView view;
     private long trackUntilNanos = Long.MIN_VALUE;
     private long trackSinceNanos;
+    private long nextTimeoutNanos = Long.MAX_VALUE;
     private long garbageSinceNanos = Long.MAX_VALUE;
     private long meanCompletionNanos; // moving average of the time until a watch is complete
     private @Nullable Watch collectionWatch;
@@ -80,10 +82,12 @@ final class StabilityTracker {
     private static final class Wait {
         final long id;
         final int members;
+        final long deadlineNanos;
         LocalWrite write;
         boolean viewChanged;
 
-        Wait(long id, LocalWrite write, int members) {
+        Wait(long id, LocalWrite write, int members, long deadlineNanos) {
+            this.deadlineNanos = deadlineNanos;
             this.id = id;
             this.write = write;
             this.members = members;
@@ -126,7 +130,7 @@ final class StabilityTracker {
     // ---- new watches ----
 
     /** Registers a wait; see {@link StateCommand.AwaitReplication}. */
-    void addWait(long id, LocalWrite awaited, int members) {
+    void addWait(long id, LocalWrite awaited, int members, long timeoutNanos) {
         LocalWrite write = current(awaited);
         if (!origins.contains(write.origin()))
             throw new IllegalArgumentException("only the node that made a write can wait for its replication");
@@ -138,7 +142,9 @@ final class StabilityTracker {
         if (members < -1) throw new IllegalArgumentException("members must be at least -1: " + members);
         if (waits.size() >= MAX_WAITS)
             throw new IllegalArgumentException("too many pending replication waits: the limit is " + MAX_WAITS);
-        waits.add(new Wait(id, write, members));
+        long deadlineNanos = replica.nowNanos + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
+        waits.add(new Wait(id, write, members, deadlineNanos));
+        scheduleTimeout(deadlineNanos);
         completeWaits();
         startWatches();
         if (!waits.isEmpty()) scheduleGossip();
@@ -179,6 +185,7 @@ final class StabilityTracker {
     private void startWatches() {
         boolean tracking = isTracking() && !unreplicated.isEmpty();
         if (waits.isEmpty() && !tracking) return;
+        dropStalledWatch();
         VersionVector watched = VersionVector.EMPTY;
         int incompleteWatches = 0;
         for (Watch watch : watches.values()) {
@@ -195,6 +202,26 @@ final class StabilityTracker {
                 for (UnreplicatedWrite write : unreplicated)
                     if (write.origin().equals(origin)) version = Math.max(version, write.version());
             if (version > watched.get(origin)) add(VersionVector.of(origin, version));
+        }
+    }
+
+    /**
+     * Makes room for a new watch while a slow member keeps all of them incomplete. Otherwise it would also block waits
+     * that need only a few members. The newest goes: its successor covers the same writes, and older ones end sooner.
+     */
+    private void dropStalledWatch() {
+        List<Watch> incomplete = new ArrayList<>();
+        for (Watch watch : watches.values())
+            if (watch.isLocal() && watch != collectionWatch && !view.isFull(watch.acks)) incomplete.add(watch);
+        if (incomplete.size() < MAX_LOCAL_WATCHES) return;
+        Watch newest = incomplete.getLast();
+        long stalledNanos = Math.max(hotRounds() * replica.settings.intervalNanos(), 2 * meanCompletionNanos);
+        if (replica.nowNanos - newest.changedNanos < stalledNanos) return;
+        for (Wait wait : waits) {
+            if (incomplete.stream()
+                    .anyMatch(watch -> watch.localTarget.covers(wait.write.origin(), wait.write.version()))) continue;
+            watches.remove(newest.id);
+            return;
         }
     }
 
@@ -331,7 +358,7 @@ final class StabilityTracker {
         if (watch.acks.get(view.selfIndex())) return;
         for (OriginVersion entry : watch.target) {
             OriginLog log = store.logs.get(entry.origin());
-            if (log == null || log.visibleVersion() < entry.version()) return;
+            if (log == null || store.lostValues.acknowledgedVersion(log) < entry.version()) return;
         }
         watch.acks.set(view.selfIndex());
         onProgress(watch);
@@ -372,15 +399,9 @@ final class StabilityTracker {
     private void completeWaits() {
         for (Iterator<Wait> iterator = waits.iterator(); iterator.hasNext(); ) {
             Wait wait = iterator.next();
-            // A node that has not joined yet does not know the cluster's size.
-            if (wait.members <= 0 && replica.isJoining) continue;
-            // Failed members count, so that a minority partition cannot reach a quorum.
-            int majority = replica.members.all().size() / 2 + 1;
-            int required =
-                    wait.members > 0 ? wait.members : wait.members == 0 ? majority : Math.max(majority, view.size());
             int replicas =
                     membersWith(wait.write.origin(), wait.write.version()).cardinality();
-            if (replicas < required) continue;
+            if (replicas < requiredReplicas(wait)) continue;
             iterator.remove();
             replica.complete(wait.id, new ReplicationProgress(view.names(), replicas, wait.viewChanged));
         }
@@ -395,6 +416,48 @@ final class StabilityTracker {
         if (same) return;
         lastReported = isTracking() ? current : null;
         replica.publish(new StateEvent.ConvergenceChanged(current));
+    }
+
+    /** Returns how many members must have the write; {@link Integer#MAX_VALUE} while the cluster's size is unknown. */
+    private int requiredReplicas(Wait wait) {
+        if (wait.members > 0) return wait.members;
+        if (wait.members == 0) return replica.isJoining ? Integer.MAX_VALUE : replica.members.quorum();
+        if (replica.isJoining && !replica.isColdStart) return Integer.MAX_VALUE;
+        return Math.max(replica.members.minLive(), view.size());
+    }
+
+    private void scheduleTimeout(long deadlineNanos) {
+        if (deadlineNanos >= nextTimeoutNanos) return;
+        nextTimeoutNanos = deadlineNanos;
+        replica.timers.set(StateReplica.Timer.WAIT_TIMEOUT, deadlineNanos);
+    }
+
+    /** Ends the waits whose timeout has passed. */
+    void expireWaits() {
+        completeWaits();
+        nextTimeoutNanos = Long.MAX_VALUE;
+        waits.removeIf(wait -> {
+            boolean isOver = wait.deadlineNanos <= replica.nowNanos;
+            if (isOver) replica.complete(wait.id, describe(wait));
+            else scheduleTimeout(wait.deadlineNanos);
+            return isOver;
+        });
+    }
+
+    private TimedOut describe(Wait wait) {
+        int required = requiredReplicas(wait);
+        if (required == Integer.MAX_VALUE) return new TimedOut("no seed has responded yet", List.of());
+        BitSet acks = membersWith(wait.write.origin(), wait.write.version());
+        List<String> names = view.names();
+        List<String> missing = new ArrayList<>();
+        for (int i = acks.nextClearBit(0); i < names.size(); i = acks.nextClearBit(i + 1)) missing.add(names.get(i));
+        String reason = acks.cardinality() + " of the " + required + " required members have the write";
+        if (required <= view.size()) return new TimedOut(reason, missing);
+        missing.addAll(replica.members.unreachable());
+        return new TimedOut(
+                reason + ", and only " + view.size() + " are live; failed members may be in another partition, and"
+                        + " count until they are reaped or removed with forceLeave",
+                missing);
     }
 
     /** Returns the members of the view that are known to have an update of this node. */

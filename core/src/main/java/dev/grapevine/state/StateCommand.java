@@ -23,18 +23,25 @@ public sealed interface StateCommand extends Command {
     record Increment(String counter, long delta) implements StateCommand {}
 
     /**
-     * Waits until enough members have a write of this node. Completes with a {@link ReplicationProgress}.
+     * Waits until enough members have a write of this node. Completes with a {@link ReplicationProgress}, or with {@link
+     * dev.grapevine.protocol.TimedOut}.
      *
      * @param runId of the write's origin
      * @param version of the write
      * @param members how many, including this node; 0 for a majority of all members, including failed ones; -1 for all
-     *     live members, provided they are a majority. With 0 or -1, a node that has seeds first waits until it has
-     *     joined
+     *     live members, unless they may be a minority partition. With 0 a node that has seeds first waits until it has
+     *     joined, and with -1 until then or until it assumes a cold start
      */
-    record AwaitReplication(StateKey key, long runId, long version, int members) implements StateCommand {
+    record AwaitReplication(StateKey key, long runId, long version, int members, long timeoutNanos)
+            implements StateCommand {
         /** Creates the command for this write. */
+        public AwaitReplication(LocalWrite write, int members, long timeoutNanos) {
+            this(write.key(), write.origin().runId(), write.version(), members, timeoutNanos);
+        }
+
+        /** Creates the command for a simulation, which measures how long replication takes without a timeout. */
         public AwaitReplication(LocalWrite write, int members) {
-            this(write.key(), write.origin().runId(), write.version(), members);
+            this(write, members, Long.MAX_VALUE);
         }
     }
 

@@ -28,12 +28,10 @@ public sealed interface StateEvent extends Event {
     record Persist(List<StorageRecord> items) implements StateEvent {}
 
     /**
-     * A large value is lost: its writer's process has ended, and no member has the bytes although all are live. This
-     * node deletes the value cluster-wide.
-     *
-     * @param delete this node's write
+     * No reachable member has the bytes of a large value. The key shows its other values or the previous ones, until it
+     * is written again or the bytes arrive after all.
      */
-    record ValueLost(LocalWrite delete) implements StateEvent {}
+    record ValueLost(StateKey key, int sizeBytes) implements StateEvent {}
 
     /** How many members have this node's writes; see {@link Convergence}. */
     record ConvergenceChanged(Convergence convergence) implements StateEvent {}

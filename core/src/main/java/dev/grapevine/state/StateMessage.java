@@ -133,6 +133,16 @@ public sealed interface StateMessage extends Encodable {
     /** Transfers the bytes of a large value. */
     record Transfer(TransferMessage message) implements StateMessage {}
 
+    /** Asks whether the receiver has the bytes of a large value. */
+    record Locate(ContentId id) implements StateMessage {}
+
+    /**
+     * The reply to {@link Locate}.
+     *
+     * @param previous if the sender lacks the bytes: what it shows instead for the keys with that value
+     */
+    record Located(ContentId id, boolean isPresent, List<KeyedEntry> previous) implements StateMessage {}
+
     /** Maximum number of hashes in a {@link Summary}. */
     int MAX_HASHES = 1 << 12;
 
@@ -152,7 +162,9 @@ public sealed interface StateMessage extends Encodable {
                 new Fetch(0, false, new long[0], List.of(), new long[0]),
                 new Entries(0, List.of()),
                 new Finished(0, 0, new long[0], VersionVector.EMPTY, VersionVector.EMPTY, VersionVector.EMPTY),
-                new Transfer(new TransferMessage.Absent(ContentId.NONE)));
+                new Transfer(new TransferMessage.Absent(ContentId.NONE)),
+                new Locate(ContentId.NONE),
+                new Located(ContentId.NONE, false, List.of()));
     }
 
     @Override
@@ -195,13 +207,7 @@ public sealed interface StateMessage extends Encodable {
                         f.ids(ids, Integer.MAX_VALUE),
                         f.list(keys, Integer.MAX_VALUE, 3, StateKey.PROTOTYPE, StateKey::visitFields),
                         f.longs(referenced, Integer.MAX_VALUE));
-            case Entries(int exchange, List<KeyedEntry> items) -> {
-                KeyedEntry prototype = new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT);
-                yield new Entries(f.u8(exchange), f.list(items, Integer.MAX_VALUE, 5, prototype, (item, fields) -> {
-                    StateKey key = item.key().visitFields(f);
-                    return new KeyedEntry(key, item.entry().visitFields(f, key));
-                }));
-            }
+            case Entries(int exchange, List<KeyedEntry> items) -> new Entries(f.u8(exchange), entries(items, f));
             case Finished(
                     int exchange,
                     int sentCount,
@@ -217,8 +223,19 @@ public sealed interface StateMessage extends Encodable {
                         collected.visitFields(f),
                         ages.visitFields(f));
             case Transfer(TransferMessage inner) -> new Transfer(inner.visitFields(f));
+            case Locate(ContentId id) -> new Locate(id.visitFields(f));
+            case Located(ContentId id, boolean isPresent, List<KeyedEntry> previous) ->
+                new Located(id.visitFields(f), f.flag(isPresent), entries(previous, f));
             case Encoded encoded -> throw new IllegalArgumentException("message is already encoded");
         };
+    }
+
+    private static List<KeyedEntry> entries(List<KeyedEntry> items, Fields f) {
+        KeyedEntry prototype = new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT);
+        return f.list(items, Integer.MAX_VALUE, 5, prototype, (item, fields) -> {
+            StateKey key = item.key().visitFields(f);
+            return new KeyedEntry(key, item.entry().visitFields(f, key));
+        });
     }
 
     private static long rate(long rate, Fields f) {

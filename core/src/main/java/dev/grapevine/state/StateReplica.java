@@ -5,6 +5,7 @@ import dev.grapevine.core.Convergence;
 import dev.grapevine.core.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol;
@@ -18,6 +19,8 @@ import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.state.StateMessage.Entries;
 import dev.grapevine.state.StateMessage.Fetch;
 import dev.grapevine.state.StateMessage.Finished;
+import dev.grapevine.state.StateMessage.Locate;
+import dev.grapevine.state.StateMessage.Located;
 import dev.grapevine.state.StateMessage.Rate;
 import dev.grapevine.state.StateMessage.Request;
 import dev.grapevine.state.StateMessage.Summary;
@@ -49,6 +52,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         SERVE,
         ADMIT,
         GOSSIP,
+        WAIT_TIMEOUT,
         COLLECT,
         SEARCH,
         EXPIRE_LWW_TOMBSTONES,
@@ -83,6 +87,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     final ReplicaMembers members = new ReplicaMembers();
 
     boolean isJoining; // this node has not reached the cluster yet
+    boolean isColdStart; // it has stopped waiting for that
     long nowNanos;
     int datagramBytes;
     private List<Effect<StateMessage>> effects = new ArrayList<>();
@@ -155,6 +160,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         datagramBytes = context.maxDatagramBytes();
         clock.wallClock(context.epochMillis());
         isJoining = context.isJoining();
+        isColdStart = isJoining && context.isColdStart();
+        members.onLiveCount(context.liveMembers(), isGracefulLeave(input));
         int first = effects.size();
         flow.onTimeElapsed(nowNanos, deltas.hasSpareBytes());
         refreshMembers(input, context);
@@ -182,14 +189,25 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (persist != null) effects.add(first, new Effect.Publish<>(persist)); // before any command completes
     }
 
+    private static boolean isGracefulLeave(Input<StateMessage, StateCommand> input) {
+        if (!(input instanceof Input.MembershipChanged(MembershipEvent.MemberChanged change))) return false;
+        Member before = change.before();
+        return before != null && before.isLive() && change.member().status() == Status.LEFT;
+    }
+
     private void onCommand(long id, StateCommand command) {
         switch (command) {
             case StateCommand.Write write -> writes.submit(id, write);
             case StateCommand.Increment increment -> writes.submit(id, increment);
-            case StateCommand.AwaitReplication(StateKey key, long runId, long version, int replicas) -> {
+            case StateCommand.AwaitReplication(
+                    StateKey key,
+                    long runId,
+                    long version,
+                    int replicas,
+                    long timeoutNanos) -> {
                 Origin origin =
                         key.isShared() ? Origin.writer(runId) : new Origin(nodeStateOrigin.node(), runId, false);
-                stability.addWait(id, new LocalWrite(key, origin, version), replicas);
+                stability.addWait(id, new LocalWrite(key, origin, version), replicas, timeoutNanos);
             }
             case StateCommand.TrackConvergence() -> {
                 stability.trackConvergence();
@@ -215,6 +233,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case Entries entries -> reconciliation.onMessage(from, entries);
             case Finished finished -> reconciliation.onMessage(from, finished);
             case Transfer(TransferMessage transfer) -> largeValues.onMessage(from, transfer);
+            case Locate locate -> largeValues.onMessage(from, locate);
+            case Located located -> largeValues.onMessage(from, located);
             case Encoded encoded -> throw new IllegalArgumentException("message was not decoded");
         }
     }
@@ -235,6 +255,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         store.logs.archiveRetired(nowNanos, 0); // the process may not run long enough to do it later
         stability.collectUpTo(VersionVector.EMPTY);
         if (digest() != 0) onRemoteUpdate();
+        if (!store.pending.isEmpty()) largeValues.scheduleSearch(1);
     }
 
     // ---- time ----
@@ -267,6 +288,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 }
                 case ADMIT -> writes.admit();
                 case GOSSIP -> stability.gossip();
+                case WAIT_TIMEOUT -> stability.expireWaits();
                 case COLLECT -> stability.collectGarbage();
                 case SEARCH -> largeValues.search();
                 case EXPIRE_LWW_TOMBSTONES -> lwwTombstones.expire();
@@ -352,7 +374,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void updateMembers(MemberSnapshot snapshot, Member self) {
         if (self.generation() > nodeStateOrigin.runId()) onNewGeneration(self.generation());
-        members.update(snapshot, self);
+        List<Address> arrivals = members.update(snapshot, self);
+        if (!arrivals.isEmpty()) largeValues.onArrivals(arrivals);
         scuttlebutt.onMembersChanged();
         for (Origin origin : List.copyOf(store.origins())) {
             if (members.accepts(origin)) continue;
@@ -475,18 +498,20 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         return store;
     }
 
+    /** Each range ends at a complete version. It starts at the version up to which this node has all bytes. */
     @Override
     public List<SequenceRange> syncRanges() {
         List<SequenceRange> ranges = new ArrayList<>();
         for (OriginLog log : store.logs.all())
-            if (log.visibleVersion() > 0) ranges.add(new SequenceRange(log.origin.hash(), 0, log.visibleVersion()));
+            if (log.complete > 0 && !log.isRetired())
+                ranges.add(new SequenceRange(log.origin.hash(), store.lostValues.versionWithBytes(log), log.complete));
         return ranges;
     }
 
     @Override
     public boolean contains(SequenceRange range) {
         OriginLog log = store.logs.get(range.source());
-        return log != null && log.visibleVersion() >= range.last();
+        return log != null && store.lostValues.hasReached(log, range.last(), range.first());
     }
 
     /** Node state is not drained, since it is deleted when its node leaves. */
@@ -513,7 +538,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     @Override
     public long heldUpTo(SequenceRange range) {
         OriginLog log = store.logs.get(range.source());
-        return log == null ? 0 : log.visibleVersion();
+        return log == null ? 0 : store.lostValues.acknowledgedVersion(log);
     }
 
     @Override

@@ -39,6 +39,7 @@ public final class StateStore {
     final LargeValueStore largeValues = new LargeValueStore();
     final TreeMap<StateKey, Entry> pending =
             new TreeMap<>(); // merged, but not visible until the bytes of their large values arrive
+    final LostValues lostValues = new LostValues(this);
     final TombstoneCollector collector;
     Listener listener = (key, before, after) -> {};
     private final TreeSet<StateKey> deletesToRepeat =
@@ -121,9 +122,9 @@ public final class StateStore {
 
     // ---- local writes ----
 
-    /** Writes a value and returns its version. A null {@code context} overwrites all visible values. */
+    /** Writes a value and returns its version. A null {@code context} overwrites all visible and lost values. */
     long put(Origin localOrigin, StateKey key, @Nullable VersionVector context, Value value, long timestamp) {
-        VersionVector vector = context == null ? visible.get(key).context() : context;
+        VersionVector vector = context == null ? currentContext(key) : context;
         Sibling sibling = new Sibling(localOrigin, nextVersion(localOrigin), timestamp, value);
         return write(localOrigin, key, entry -> entry.afterWrite(vector, sibling));
     }
@@ -151,23 +152,14 @@ public final class StateStore {
     /** Deletes a value. Returns the version, or 0 if there was nothing to delete. */
     long remove(Origin localOrigin, StateKey key, @Nullable VersionVector context) {
         Entry current = visible.get(key);
-        if (current.isTombstone()) return 0;
-        VersionVector vector = context == null ? current.context() : context;
+        if (current.isTombstone() && !lostValues.hasGivenWay(key)) return 0;
+        // Other nodes hide the values that stand in for a lost one only when that is deleted too.
+        boolean removesAll = context == null
+                || lostValues.hasGivenWay(key)
+                        && current.siblings().stream().allMatch(sibling -> sibling.isCoveredBy(context));
+        VersionVector vector = context == null || removesAll ? currentContext(key) : context;
         long version = nextVersion(localOrigin);
         return write(localOrigin, key, entry -> entry.afterDelete(vector, localOrigin, version));
-    }
-
-    /**
-     * Deletes a key's values whose bytes are lost on all nodes. The values that they overwrote do not come back.
-     *
-     * @return the version of the delete
-     */
-    long deleteLost(Origin localOrigin, StateKey key) {
-        Entry merged = getMerged(key);
-        List<Sibling> available = new ArrayList<>(merged.siblings());
-        available.removeIf(sibling -> !sibling.value().isPresent());
-        Entry after = new Entry(merged.context().with(localOrigin, nextVersion(localOrigin)), List.copyOf(available));
-        return write(localOrigin, key, entry -> after);
     }
 
     /**
@@ -211,6 +203,11 @@ public final class StateStore {
         }
     }
 
+    private VersionVector currentContext(StateKey key) {
+        VersionVector context = visible.get(key).context();
+        return lostValues.hasGivenWay(key) ? context.join(getMerged(key).context()) : context;
+    }
+
     private long nextVersion(Origin localOrigin) {
         return logs.of(localOrigin).maxVersion + 1;
     }
@@ -223,7 +220,8 @@ public final class StateStore {
         OriginLog log = logs.of(localOrigin);
         if (pending.containsKey(key)) { // read-your-writes
             log.release(key);
-            visible.put(key, change.apply(current));
+            if (lostValues.hasGivenWay(key) && !after.presentSiblings().isEmpty()) lostValues.update(key, before);
+            else visible.put(key, change.apply(current));
         }
         long version = after.context().get(localOrigin);
         log.advance(version, 0);
@@ -300,15 +298,18 @@ public final class StateStore {
         else pending.put(key, after);
         listener.onReplaced(key, before, after);
         if (isComplete) makeVisibleIfComplete(key, after);
+        else lostValues.update(key, before);
     }
 
     /** Stores the bytes of a large value and makes the entries that waited for it visible. */
     void onValueArrived(ContentId id, Value value) {
+        List<StateKey> waiting = largeValues.keysWaitingFor(id);
         if (!largeValues.onArrived(id, value)) return;
-        for (Map.Entry<StateKey, Entry> waiting : List.copyOf(pending.entrySet())) {
-            Entry filled = largeValues.withLoadedValues(waiting.getValue());
-            pending.put(waiting.getKey(), filled);
-            makeVisibleIfComplete(waiting.getKey(), filled);
+        for (StateKey key : waiting) {
+            Entry filled = largeValues.withLoadedValues(getMerged(key));
+            pending.put(key, filled);
+            makeVisibleIfComplete(key, filled);
+            lostValues.update(key, filled);
         }
     }
 

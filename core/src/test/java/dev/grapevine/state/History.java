@@ -29,21 +29,6 @@ final class History {
                     .add(dot);
     }
 
-    /** Records the delete of a lost large value; {@code after} is the resulting entry. */
-    void recordLoss(LocalWrite delete, Entry after) {
-        Dot dot = new Dot(delete.origin(), delete.version());
-        Set<Dot> visible = new HashSet<>();
-        for (Sibling item : after.siblings()) visible.add(new Dot(item.origin(), item.version()));
-        keys.forEach((item, key) -> {
-            if (key.equals(delete.key())
-                    && after.context().covers(item.origin(), item.version())
-                    && !visible.contains(item))
-                replacedBy.computeIfAbsent(item, absent -> new HashSet<>()).add(dot);
-        });
-        keys.put(dot, delete.key());
-        deletes.add(dot);
-    }
-
     /** Returns each key's writes that were never overwritten, which all nodes must eventually show. */
     Map<StateKey, Set<Dot>> surviving() {
         Map<StateKey, Set<Dot>> surviving = new TreeMap<>();

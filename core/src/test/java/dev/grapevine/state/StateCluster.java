@@ -387,10 +387,6 @@ final class StateCluster {
             lastPublishedVersions.remove(
                     node + "/" + generations[node] + " receives " + new Origin(owner, generation, false));
         if (event instanceof StateEvent.Changed changed && !changed.key().isShared()) checkOrder(node, changed);
-        if (event instanceof StateEvent.ValueLost(LocalWrite delete)) {
-            Entry after = nodes[node].store().get(delete.key());
-            if (after != null) history.recordLoss(delete, after);
-        }
     }
 
     private void checkOrder(int node, StateEvent.Changed changed) {

@@ -322,7 +322,7 @@ class StateClusterTest {
     }
 
     @Test
-    void aLargeValueLostWithItsWriterIsDeletedAndJoinersStillSync() {
+    void aLargeValueLostWithItsWriterIsReportedAndJoinersStillSync() {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(INTERVAL, 100_000), 1);
         StateKey key = StateKey.shared(Namespaces.lwwMap("x"), "large");
         cluster.put(1, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), new byte[10]);
@@ -331,11 +331,11 @@ class StateClusterTest {
         while (cluster.nodes[2].store().pending.isEmpty()) cluster.runFor(INTERVAL / 10);
         cluster.crash(0);
         cluster.runFor(60 * SECOND);
-        assertThat(cluster.published).as("it may come back").noneMatch(event -> event instanceof StateEvent.ValueLost);
+        assertThat(cluster.published).anyMatch(event -> event instanceof StateEvent.ValueLost);
         cluster.restart(0, new StateStore());
         cluster.runFor(60 * SECOND);
-        assertThat(cluster.published).anyMatch(event -> event instanceof StateEvent.ValueLost);
-        for (StateReplica node : cluster.nodes) assertThat(node.store().pending).isEmpty();
+        for (StateReplica node : cluster.nodes)
+            assertThat(cluster.nodes[1].syncRanges()).allMatch(node::contains);
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         assertThat(cluster.nodes[0].store().size()).isEqualTo(1);
     }

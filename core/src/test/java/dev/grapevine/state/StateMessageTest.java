@@ -71,6 +71,8 @@ class StateMessageTest {
                         VersionVector.of(A, 3),
                         VersionVector.of(NODE_STATE, 1),
                         VersionVector.of(A, 9)),
+                new StateMessage.Locate(id),
+                new StateMessage.Located(id, false, entries),
                 new StateMessage.Transfer(new TransferMessage.Request(id, 0, 1, true)));
     }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Snapshots and deep copies of a store, for tests. */
@@ -63,6 +64,7 @@ final class Stores {
             else if (value instanceof Map<?, ?> all) {
                 Map<Object, Object> target = (Map<Object, Object>) field.get(to);
                 target.putAll(all);
+                target.replaceAll((key, item) -> item instanceof TreeSet<?> set ? set.clone() : item);
                 if (from instanceof OriginLogRegistry)
                     target.replaceAll((key, original) -> copies.getOrDefault(original, original));
             } else if (COMPONENT_TYPES.contains(value.getClass())) copyFields(value, field.get(to), copies);

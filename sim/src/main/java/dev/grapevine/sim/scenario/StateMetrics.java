@@ -88,10 +88,7 @@ final class StateMetrics implements Observer {
         } else if (effect instanceof Effect.Publish publish) {
             if (publish.event() instanceof Changed changed) changes.add(changed);
             if (publish.event() instanceof SelfChanged) generationChanged = true;
-            if (publish.event() instanceof StateEvent.ValueLost(LocalWrite delete)) {
-                lostValues++;
-                updates.add(delete);
-            }
+            if (publish.event() instanceof StateEvent.ValueLost) lostValues++;
         }
     }
 

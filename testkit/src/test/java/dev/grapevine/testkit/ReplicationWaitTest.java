@@ -1,0 +1,80 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Grapevine;
+import dev.grapevine.WriteResult;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Every wait ends, with a result or with the names of the members that it lacked. */
+class ReplicationWaitTest {
+    private static WriteResult write(SimulatedCluster cluster) {
+        return cluster.node(0).state().lwwMap("config").put("mode", "blue").join();
+    }
+
+    private static void assertTimesOut(CompletableFuture<?> wait, String... missing) {
+        assertThatThrownBy(wait::join).cause().isInstanceOfSatisfying(ClusterTimeoutException.class, timeout -> {
+            assertThat(timeout.missing()).containsExactly(missing);
+            assertThat(timeout).hasMessageContainingAll(missing);
+        });
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void podsThatReturnAtTheirAddressUnderNewNamesBlockNoWait(SimulatedCluster cluster) {
+        int[] starts = {0};
+        cluster.settings(i -> Grapevine.builder("pod-" + starts[0]++));
+        for (int kills = 0; kills < 5; kills++) {
+            cluster.runFor(Duration.ofSeconds(20));
+            cluster.crash(1 + kills % 2);
+            cluster.runFor(Duration.ofSeconds(10));
+            cluster.start(1 + kills % 2).initialSync().join();
+            assertThat(write(cluster).replicatedToAll().join().count()).isEqualTo(3);
+            write(cluster).replicatedToQuorum().join();
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void podsThatReturnAtNewAddressesBlockOnlyAQuorumUntilTheOldOnesAreRemoved(SimulatedCluster cluster) {
+        for (int killed = 1; killed <= 4; killed++) {
+            cluster.crash(killed);
+            cluster.add().initialSync().join();
+            cluster.runFor(Duration.ofSeconds(10));
+        }
+        assertThat(write(cluster).replicatedToAll().join().count()).isEqualTo(3);
+        assertTimesOut(write(cluster).replicatedToQuorum(), "node-1", "node-2", "node-3", "node-4");
+        for (int killed = 1; killed <= 4; killed++) cluster.node(0).forceLeave("node-" + killed);
+        write(cluster).replicatedToQuorum().join();
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 2)
+    void aMinorityPartitionTimesOutAfterThirtySeconds(SimulatedCluster cluster) {
+        cluster.partition(0, 1);
+        cluster.runFor(Duration.ofMinutes(2));
+        WriteResult write = write(cluster);
+        Duration start = cluster.now();
+        assertTimesOut(write.replicatedToAll(), "node-2", "node-3", "node-4");
+        assertThat(cluster.now().minus(start)).isEqualTo(Duration.ofSeconds(30));
+        assertTimesOut(write.replicatedToQuorum(Duration.ofSeconds(2)), "node-2", "node-3", "node-4");
+        assertThatThrownBy(() -> cluster.node(0).awaitMembers(5))
+                .hasMessageEndingWith("missing: node-2, node-3, node-4");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aSlowMemberIsNamedAndBlocksOnlyTheWaitsThatNeedIt(SimulatedCluster cluster) {
+        cluster.node(0)
+                .state()
+                .lwwMap("m")
+                .put("large", new byte[15_000_000])
+                .join()
+                .replicatedToAll(Duration.ofMinutes(2))
+                .join();
+        cluster.add().awaitMembers(4);
+        cluster.awaitJoined();
+        assertTimesOut(write(cluster).replicatedToAll(Duration.ofSeconds(2)), "node-3");
+        for (int i = 0; i < 12; i++)
+            write(cluster).replicatedTo(2, Duration.ofSeconds(3)).join();
+    }
+}
