@@ -101,7 +101,8 @@ public final class Grapevine implements AutoCloseable {
         this.state = new ReplicatedState(new Replica(name, driver, machine::state, listeners), resources.store());
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
         this.rings = new RingHandoff(this, driver, executor);
-        RpcDispatcher handlers = new RpcDispatcher(driver, rings);
+        RpcDispatcher handlers =
+                new RpcDispatcher(driver, rings, machine.settings().protocols().bufferBytes());
         this.rpc = new Rpc(handlers, driver, this::ring);
         this.gracefulLeave = new GracefulLeave(name, driver, listeners, rings::handOff, config.drainTimeout);
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);

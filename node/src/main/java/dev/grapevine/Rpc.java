@@ -33,8 +33,10 @@ public final class Rpc {
     }
 
     /**
-     * Registers a request handler. The handler may block: requests from one member are handled sequentially, and those
-     * from different members in parallel. If it returns without responding, the response is empty. If it throws, the
+     * Registers a request handler. The handler may block: one member's requests to it are handled sequentially,
+     * and those from different members or to different handlers in parallel. A request sent from within a handler does
+     * not queue behind the requests that led to it, so handlers may wait for requests back to their callers.
+     * If it returns without responding, the response is empty. If it throws, the
      * sender receives the error.
      *
      * @param name 1 to 128 bytes of UTF-8
@@ -45,7 +47,8 @@ public final class Rpc {
     }
 
     /**
-     * Sends a request to one member. Requests from this node to one member are delivered in order and at most once.
+     * Sends a request to one member. It is delivered at most once. Requests from this node to one handler
+     * of one member are handled in order, if they are sent outside handlers or equally deep in a chain of requests.
      *
      * @param handler the name passed to {@link #onRequest} on that member
      * @param payload up to 16 MiB

@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import dev.grapevine.core.RejectedException;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rpc.RpcProtocol;
@@ -15,27 +16,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Sends RPC requests and dispatches incoming ones to their handlers. Requests from one member are handled sequentially,
- * and those from different members in parallel, independently of the listeners.
+ * Sends RPC requests and dispatches incoming ones to their handlers. Requests with the same sender,
+ * handler and {@link RequestDepth} are handled sequentially, and all others in parallel, independently of the listeners.
  */
 final class RpcDispatcher {
     private static final long RETRY_NANOS = 50_000_000;
-
-    // The machine only limits requests that have not timed out. This bounds those queued behind a handler that hangs.
-    private static final long MAX_QUEUED_BYTES = 128 << 20;
-    private static final long REQUEST_OVERHEAD_BYTES = 2_048; // estimated overhead per request
 
     private final Driver driver;
     private final KeyedExecutor executor;
     private final RingHandoff rings;
     private final Map<String, Consumer<? super Request>> handlers = new ConcurrentHashMap<>();
-    private final AtomicLong queuedBytes = new AtomicLong();
+    private final RequestBudget outgoing;
+    private final RequestBudget incoming;
 
-    RpcDispatcher(Driver driver, RingHandoff rings) {
+    /** @param bufferBytes see {@link dev.grapevine.stack.ProtocolSettings#bufferBytes} */
+    RpcDispatcher(Driver driver, RingHandoff rings, long bufferBytes) {
+        this.outgoing = new RequestBudget(2 * bufferBytes);
+        this.incoming = new RequestBudget(2 * bufferBytes);
         this.driver = driver;
         this.executor = new KeyedExecutor(driver.executor());
         this.rings = rings;
@@ -45,9 +45,7 @@ final class RpcDispatcher {
     CompletableFuture<Response> request(String member, String handler, String key, byte[] payload, Duration timeout) {
         Objects.requireNonNull(member, "member must not be null");
         Objects.requireNonNull(handler, "handler must not be null");
-        RpcCommand command =
-                new RpcCommand.Request(member, handler, key, payload.clone(), NANOSECONDS.convert(timeout));
-        return driver.command(command, reply -> {
+        return send(member, handler, key, payload, NANOSECONDS.convert(timeout)).thenApply(reply -> {
             RpcProtocol.Result result = (RpcProtocol.Result) reply;
             if (result.status() == RpcStatus.OK) return new Response(member, result.payload());
             throw new RpcException(
@@ -78,6 +76,29 @@ final class RpcDispatcher {
         });
     }
 
+    private CompletableFuture<Object> send(
+            String member, String handler, String key, byte[] payload, long timeoutNanos) {
+        CompletableFuture<Object> reply = driver.promise();
+        int bytes = payload.length;
+        if (!outgoing.tryAcquire(member, handler, bytes)) {
+            reply.completeExceptionally(
+                    new RejectedException(RpcProtocol.queueFull(member, outgoing.heldBy(member, handler))));
+            return reply;
+        }
+        int depth = RequestDepth.current();
+        driver.command(new RpcCommand.Request(member, handler, key, payload.clone(), timeoutNanos, depth))
+                .whenComplete((result, error) -> {
+                    outgoing.release(member, handler, bytes);
+                    RequestDepth.run(
+                            depth,
+                            () -> { // dependent stages continue the chain
+                                if (error == null) reply.complete(result);
+                                else reply.completeExceptionally(error);
+                            });
+                });
+        return reply;
+    }
+
     Subscription register(String name, Consumer<? super Request> handler) {
         RpcProtocol.checkHandler(name);
         if (handlers.putIfAbsent(name, handler) != null)
@@ -98,15 +119,19 @@ final class RpcDispatcher {
 
     /** Queues an incoming request. Called on the event loop. */
     void onRequestReceived(RequestReceived received) {
-        long bytes = REQUEST_OVERHEAD_BYTES + received.payload().length;
-        if (queuedBytes.get() + bytes > MAX_QUEUED_BYTES) {
+        String sender = received.sender();
+        int bytes = received.payload().length;
+        if (!incoming.tryAcquire(sender, received.handler(), bytes)) {
             new Request(received, driver).rejectBusy();
             return;
         }
-        queuedBytes.addAndGet(bytes);
-        executor.execute(received.sender(), () -> {
-            queuedBytes.addAndGet(-bytes);
-            handle(received);
+        String queue = received.depth() + " " + sender.length() + " " + sender + received.handler();
+        executor.execute(queue, () -> {
+            try {
+                RequestDepth.run(RequestDepth.below(received.depth()), () -> handle(received));
+            } finally {
+                incoming.release(sender, received.handler(), bytes);
+            }
         });
     }
 

@@ -10,7 +10,7 @@ public final class RpcException extends RuntimeException {
         NO_HANDLER("has no such handler"),
         /** The handler threw an exception, or too many responses are queued for this sender; see the message. */
         FAILED("failed to handle the request"),
-        /** Too many requests are queued at that member. */
+        /** Too many requests from this node are queued for that handler. */
         BUSY("is busy"),
         /** The member does not own the key, or the key has no owner. */
         NOT_OWNER("does not own the key"),

@@ -9,6 +9,7 @@ import dev.grapevine.core.Event;
  * @param generation the sender's generation
  * @param session the sender's session within that generation; 0 for a request from this node itself
  * @param key whose owner is addressed; empty if the request is addressed by member name
+ * @param depth see {@link RpcCommand.Request#depth}
  * @param deadlineNanos when the sender times out, on this node's monotonic clock
  */
 public record RequestReceived(
@@ -18,6 +19,7 @@ public record RequestReceived(
         long id,
         String handler,
         String key,
+        int depth,
         byte[] payload,
         long deadlineNanos)
         implements Event {}

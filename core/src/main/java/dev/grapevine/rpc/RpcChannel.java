@@ -23,22 +23,26 @@ final class RpcChannel {
 
     /** A frame that is unsent or unacked. */
     private static final class Frame {
-        final long sequence;
         final long expiryNanos;
+        long sequence; // 0 until it is first sent
         Body body;
         int bytes;
         boolean sent;
         long sentNanos;
 
-        Frame(long sequence, Body body, int bytes, long expiryNanos) {
-            this.sequence = sequence;
+        Frame(Body body, int bytes, long expiryNanos) {
             this.body = body;
             this.bytes = bytes;
             this.expiryNanos = expiryNanos;
         }
     }
 
-    // Send windows: the maximum payload bytes in flight, except for a single larger frame. The node buffers at most 4
+    /** The estimated memory of a queued request or response besides its payload. */
+    static final int FRAME_OVERHEAD_BYTES = 512;
+
+    private static final int MAX_UNACKED_FRAMES = 16_384; // these stay, without their payloads, until they are acked
+
+    // Send windows: the maximum payload bytes in flight, except for a single larger frame. The node buffers 2 to 4
     // MiB per peer's stream, and a socket's receive buffer holds the datagrams of a few peers.
     private static final long TCP_WINDOW_BYTES = 1 << 20;
     private static final long UDP_WINDOW_BYTES = 32 << 10;
@@ -58,9 +62,9 @@ final class RpcChannel {
 
     Session peerSession;
     Address address;
-    long queuedBytes; // payloads of unsent and unacked frames
 
     private final String self;
+    private final FairShare<String> queued; // the unsent and unacked frames of all channels, by peer
     private final DeadlineHeap<TimerTask> timers;
     private final Alarm<TimerTask> alarm = new Alarm<>(this::flush);
     private final Deque<Frame> unsent = new ArrayDeque<>();
@@ -82,7 +86,9 @@ final class RpcChannel {
             String peer,
             Session peerSession,
             Address address,
-            DeadlineHeap<TimerTask> timers) {
+            DeadlineHeap<TimerTask> timers,
+            FairShare<String> queued) {
+        this.queued = queued;
         this.self = self;
         this.session = session;
         this.peer = peer;
@@ -96,14 +102,15 @@ final class RpcChannel {
 
     /** Queues a frame. Its payload is dropped at {@code expiryNanos}. */
     void add(Body body, int bytes, long expiryNanos) {
-        unsent.add(new Frame(++lastSequence, body, bytes, expiryNanos));
-        queuedBytes += bytes;
+        unsent.add(new Frame(body, bytes, expiryNanos));
+        queued.add(peer, FRAME_OVERHEAD_BYTES + bytes);
     }
 
-    /** Drops expired payloads. The empty frames stay, because the peer expects every sequence number. */
+    /** Drops expired payloads. Frames that were sent stay as empty ones, because the peer expects every sequence number. */
     void dropExpired(boolean dropRequests, long nowNanos) {
         for (Frame frame : unacked) dropExpired(frame, dropRequests, nowNanos);
         for (Frame frame : unsent) dropExpired(frame, dropRequests, nowNanos);
+        unsent.removeIf(frame -> frame.sequence == 0 && frame.body instanceof Body.Empty);
     }
 
     private void dropExpired(Frame frame, boolean dropRequests, long nowNanos) {
@@ -111,8 +118,9 @@ final class RpcChannel {
     }
 
     private void releasePayload(Frame frame) {
+        if (frame.body instanceof Body.Empty) return;
         if (frame.sent) inFlightBytes -= frame.bytes;
-        queuedBytes -= frame.bytes;
+        queued.remove(peer, FRAME_OVERHEAD_BYTES + frame.bytes);
         frame.bytes = 0;
         frame.body = new Body.Empty();
     }
@@ -127,10 +135,11 @@ final class RpcChannel {
             tcpFallbackUntilNanos = now + tcpFallbackNanos;
             retransmitOverTcp();
         }
-        while (!unsent.isEmpty() && now >= backoffUntilNanos) {
+        while (!unsent.isEmpty() && now >= backoffUntilNanos && unacked.size() < MAX_UNACKED_FRAMES) {
             Frame next = unsent.element();
             if (next.expiryNanos <= now) releasePayload(next);
             if (byStream && inFlightBytes > 0 && inFlightBytes + next.bytes > TCP_WINDOW_BYTES) break;
+            if (next.sequence == 0) next.sequence = ++lastSequence;
             RpcMessage message = message(next.sequence, next.body, byStream);
             if (!byStream
                     && (message.sizeBytes() > context.maxDatagramBytes()
@@ -193,6 +202,7 @@ final class RpcChannel {
     /** Stops sending. */
     void close() {
         timers.remove(alarm);
+        dropExpired(true, Long.MAX_VALUE);
     }
 
     /** Resumes sending, because the peer is reachable again. */

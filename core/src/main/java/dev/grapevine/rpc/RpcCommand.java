@@ -13,9 +13,15 @@ public sealed interface RpcCommand extends Command {
      *     none
      * @param payload up to 16 MiB
      * @param timeoutNanos positive, up to an hour
+     * @param depth 0 outside a handler; one more than the depth of the request that the sender is handling
      */
-    record Request(String member, String handler, String key, byte[] payload, long timeoutNanos)
-            implements RpcCommand {}
+    record Request(String member, String handler, String key, byte[] payload, long timeoutNanos, int depth)
+            implements RpcCommand {
+        /** Creates a request from outside a handler. */
+        public Request(String member, String handler, String key, byte[] payload, long timeoutNanos) {
+            this(member, handler, key, payload, timeoutNanos, 0);
+        }
+    }
 
     /** Registers or unregisters a handler. Requests for unknown handlers fail with {@link RpcStatus#NO_HANDLER}. */
     record SetHandler(String handler, boolean registered) implements RpcCommand {}

@@ -41,8 +41,10 @@ public record RpcMessage(String from, Session session, Session to, boolean byStr
          *
          * @param key whose owner is addressed; empty if the request is addressed by member name
          * @param timeoutMillis time until the caller's deadline
+         * @param depth see {@link RpcCommand.Request#depth}
          */
-        record Request(long id, String handler, String key, int timeoutMillis, byte[] payload) implements Body {}
+        record Request(long id, String handler, String key, int timeoutMillis, int depth, byte[] payload)
+                implements Body {}
 
         /** A response; {@code status} is one of those that the callee can decide. */
         record Response(long id, RpcStatus status, byte[] payload) implements Body {}
@@ -51,7 +53,9 @@ public record RpcMessage(String from, Session session, Session to, boolean byStr
     private static final Session SESSION = new Session(0, 0);
     private static final byte[] NO_BYTES = {};
     private static final List<Body> BODIES = List.of(
-            new Body.Empty(), new Body.Request(0, "", "", 0, NO_BYTES), new Body.Response(0, RpcStatus.OK, NO_BYTES));
+            new Body.Empty(),
+            new Body.Request(0, "", "", 0, 0, NO_BYTES),
+            new Body.Response(0, RpcStatus.OK, NO_BYTES));
     private static final List<RpcStatus> WIRE_STATUSES =
             List.of(RpcStatus.values()).subList(0, RpcStatus.NOT_OWNER.ordinal() + 1);
 
@@ -72,12 +76,13 @@ public record RpcMessage(String from, Session session, Session to, boolean byStr
     private static Body visitBody(Body body, Fields f) {
         return switch (body) {
             case Body.Empty empty -> empty;
-            case Body.Request(long id, String handler, String key, int timeoutMillis, byte[] payload) ->
+            case Body.Request(long id, String handler, String key, int timeoutMillis, int depth, byte[] payload) ->
                 new Body.Request(
                         f.varint(id),
                         f.string(handler, 1, MAX_HANDLER_BYTES),
                         f.string(key, 0, MAX_KEY_BYTES),
                         f.varint(timeoutMillis, 0, MAX_TIMEOUT_MILLIS),
+                        f.varint(depth, 0, Integer.MAX_VALUE),
                         f.bytes(payload, MAX_PAYLOAD_BYTES));
             case Body.Response(long id, RpcStatus status, byte[] payload) ->
                 new Body.Response(

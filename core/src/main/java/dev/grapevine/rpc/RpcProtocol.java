@@ -38,13 +38,13 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private record Key(String sender, Session session, long id) {}
 
     /** An incoming request that the application has not responded to yet. */
-    private record IncomingRequest(int bytes, long deadlineNanos) {}
+    private record IncomingRequest(Caller caller, int bytes, long deadlineNanos) {}
 
-    private static final long MAX_QUEUED_BYTES =
-            64 << 20; // per peer's send queue, and for all pending incoming requests together
-    private static final byte[] RESPONSE_DROPPED =
-            "response dropped: 128 MiB are already queued for the caller".getBytes(UTF_8);
-    private static final int MAX_INCOMING = 4096;
+    /** Who shares a limit for incoming requests: one member's requests to one handler. */
+    private record Caller(String sender, String handler) {}
+
+    private static final int INCOMING_OVERHEAD_BYTES = 2_048; // estimated memory of a request besides its payload
+    private static final int MAX_INCOMING_PER_CALLER = 4_096;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
     private static final long SWEEP_NANOS = 1_000_000_000;
     private static final int MAX_UNKNOWN_PEERS = 64;
@@ -56,9 +56,22 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private final Map<Long, OutgoingRequest> outgoing = new LinkedHashMap<>();
     private final Map<Key, IncomingRequest> incoming = new LinkedHashMap<>();
     private final Set<String> handlers = new HashSet<>(); // only looked up, never iterated
+    private final FairShare<String> queuedBytes = new FairShare<>();
+    private final FairShare<Caller> incomingBytes = new FairShare<>();
+    private final long capacityBytes; // for queued requests, and again for incoming ones
+    private final long minIncomingBytes;
     private long lastRequestId;
     private long sessions;
-    private long incomingBytes;
+
+    /**
+     * Creates the protocol.
+     *
+     * @param bufferBytes the most that may be queued for one peer, or pending from one caller; twice that for all
+     */
+    public RpcProtocol(long bufferBytes) {
+        capacityBytes = 2 * bufferBytes;
+        minIncomingBytes = bufferBytes / MAX_INCOMING_PER_CALLER; // so that one limit bounds both size and number
+    }
 
     @Override
     public long nextDeadlineNanos() {
@@ -94,10 +107,10 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         for (RpcChannel channel : channels.values()) channel.dropExpired(false, nowNanos);
         incoming.values().removeIf(request -> {
             if (request.deadlineNanos() > nowNanos) return false;
-            incomingBytes -= request.bytes();
+            incomingBytes.remove(request.caller(), request.bytes());
             return true;
         });
-        boolean busy = !incoming.isEmpty() || channels.values().stream().anyMatch(channel -> channel.queuedBytes > 0);
+        boolean busy = !incoming.isEmpty() || !queuedBytes.isEmpty();
         timers.set(sweep, busy ? nowNanos + SWEEP_NANOS : Long.MAX_VALUE);
     }
 
@@ -117,6 +130,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         if (request.timeoutNanos() <= 0 || request.timeoutNanos() > MAX_TIMEOUT_NANOS)
             throw new IllegalArgumentException("request timeout must be positive and at most 1 hour: "
                     + request.timeoutNanos() / 1_000_000 + " ms");
+        if (request.depth() < 0) throw new IllegalArgumentException("depth must not be negative: " + request.depth());
         Member member = context.member(request.member());
         if (member == null) throw new IllegalArgumentException("unknown member: " + request.member());
         if (!member.isLive()) {
@@ -128,8 +142,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         if (!toSelf && (channel == null || channel.peerSession.generation() < member.generation()))
             channel =
                     openChannel(member.name(), new Session(member.generation(), 0), member.address(), context, effects);
-        if (channel != null && channel.queuedBytes + request.payload().length > MAX_QUEUED_BYTES)
-            throw new IllegalArgumentException("send queue for " + channel.peer + " is full (64 MiB); retry later");
+        if (channel != null && !hasRoom(channel, request.payload(), capacityBytes))
+            throw new IllegalArgumentException(queueFull(channel.peer, queuedBytes.heldBy(channel.peer)));
         long id = ++lastRequestId;
         long deadlineNanos = context.nowNanos() + request.timeoutNanos();
         Alarm<TimerTask> timeout =
@@ -137,12 +151,22 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         outgoing.put(id, new OutgoingRequest(command, member.name(), timeout));
         timers.set(timeout, deadlineNanos);
         int millis = (int) Math.max(1, request.timeoutNanos() / 1_000_000);
-        Body.Request body = new Body.Request(id, request.handler(), request.key(), millis, request.payload());
+        Body.Request body =
+                new Body.Request(id, request.handler(), request.key(), millis, request.depth(), request.payload());
         if (channel == null) {
             onRequest(null, new Key(member.name(), new Session(member.generation(), 0), id), body, context, effects);
             return;
         }
         enqueue(channel, body, request.payload().length, deadlineNanos, context, effects);
+    }
+
+    private boolean hasRoom(RpcChannel channel, byte[] payload, long capacityBytes) {
+        return queuedBytes.fits(channel.peer, RpcChannel.FRAME_OVERHEAD_BYTES + payload.length, capacityBytes);
+    }
+
+    /** Returns the error message for a request that is rejected because this much is queued for its member. */
+    public static String queueFull(String member, long queuedBytes) {
+        return "send queue for " + member + " is full (" + (queuedBytes >> 20) + " MiB); retry later";
     }
 
     /** Throws {@link IllegalArgumentException} if this is not a valid handler name. */
@@ -186,19 +210,20 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             Body.Request request,
             ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
-        int bytes = request.payload().length;
+        Caller caller = new Caller(key.sender(), request.handler());
+        int bytes = (int) Math.max(minIncomingBytes, INCOMING_OVERHEAD_BYTES + request.payload().length);
         RpcStatus rejection = null;
         if (!handlers.contains(request.handler())) rejection = RpcStatus.NO_HANDLER;
-        else if (incoming.size() >= MAX_INCOMING || incomingBytes + bytes > MAX_QUEUED_BYTES)
-            rejection = RpcStatus.BUSY;
+        else if (!incomingBytes.fits(caller, bytes, capacityBytes)) rejection = RpcStatus.BUSY;
         long deadlineNanos = context.nowNanos() + request.timeoutMillis() * 1_000_000L;
         if (rejection != null) {
             if (channel == null) complete(key.id(), rejection, NO_BYTES, effects);
-            else channel.add(new Body.Response(key.id(), rejection, NO_BYTES), 0, deadlineNanos);
+            else if (hasRoom(channel, NO_BYTES, 4 * capacityBytes)) // otherwise the caller does not read responses
+            enqueue(channel, new Body.Response(key.id(), rejection, NO_BYTES), 0, deadlineNanos, context, effects);
             return;
         }
-        incoming.put(key, new IncomingRequest(bytes, deadlineNanos));
-        incomingBytes += bytes;
+        incoming.put(key, new IncomingRequest(caller, bytes, deadlineNanos));
+        incomingBytes.add(caller, bytes);
         scheduleSweep(context.nowNanos());
         effects.add(new Effect.Publish<>(new RequestReceived(
                 key.sender(),
@@ -207,6 +232,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                 key.id(),
                 request.handler(),
                 request.key(),
+                request.depth(),
                 request.payload(),
                 deadlineNanos)));
     }
@@ -220,7 +246,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         checkPayload("response", payload);
         Session session = new Session(request.generation(), request.session());
         IncomingRequest pending = incoming.remove(new Key(request.sender(), session, request.id()));
-        if (pending != null) incomingBytes -= pending.bytes();
+        if (pending != null) incomingBytes.remove(pending.caller(), pending.bytes());
         if (context.nowNanos() >= request.deadlineNanos())
             throw new IllegalArgumentException(
                     "response is too late: the request from " + request.sender() + " has timed out");
@@ -232,11 +258,14 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         }
         RpcChannel channel = channels.get(request.sender());
         if (channel == null || !channel.peerSession.equals(session)) return; // the caller is gone
-        boolean fits = channel.queuedBytes + payload.length
-                <= 2 * MAX_QUEUED_BYTES; // twice the limit, so that queued requests leave room for responses
-        Body.Response body =
-                new Body.Response(request.id(), fits ? status : RpcStatus.FAILED, fits ? payload : RESPONSE_DROPPED);
-        enqueue(channel, body, fits ? payload.length : 0, pending.deadlineNanos(), context, effects);
+        // Twice the limit, so that queued requests leave room for responses.
+        Body.Response body = new Body.Response(request.id(), status, payload);
+        if (payload.length > 0 && !hasRoom(channel, payload, 2 * capacityBytes)) {
+            String error = "response dropped: " + (queuedBytes.heldBy(channel.peer) >> 20)
+                    + " MiB are already queued for the caller";
+            body = new Body.Response(request.id(), RpcStatus.FAILED, error.getBytes(UTF_8));
+        }
+        enqueue(channel, body, body.payload().length, pending.deadlineNanos(), context, effects);
     }
 
     // ---- channels
@@ -273,7 +302,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                 && previous.session.generation() == self.generation();
         Session session =
                 previous != null && keepsSession ? previous.session : new Session(self.generation(), ++sessions);
-        RpcChannel channel = new RpcChannel(self.name(), session, peer, peerSession, address, timers);
+        RpcChannel channel = new RpcChannel(self.name(), session, peer, peerSession, address, timers, queuedBytes);
         channels.put(peer, channel);
         return channel;
     }

@@ -43,7 +43,6 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     /** Largest payload. */
     public static final int MAX_BYTES = 1 << 20;
 
-    private static final long MAX_STORED_BYTES = 64 << 20;
     private static final int OVERHEAD_BYTES = 250; // estimated memory per rumor besides its payload
     private static final int MAX_SOURCES = 100_000;
     private static final long MAX_ROUND_BYTES = 4 << 20;
@@ -78,6 +77,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     private final RumorSettings settings;
     private final long ttlMillis;
+    private final long maxStoredBytes;
     private final int hotRounds;
     private final long phaseNanos;
     private final RandomGenerator random;
@@ -116,9 +116,10 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
      * Creates the protocol.
      *
      * @param ttlNanos time from a rumor's publication until it expires; must be the same on all nodes
+     * @param maxStoredBytes memory for rumors, {@code >= 2 MiB}; the oldest are evicted first
      */
-    public RumorProtocol(RumorSettings settings, long ttlNanos, RandomGenerator random) {
-        this(settings, ttlNanos, random, random.nextLong(settings.intervalNanos()), 0);
+    public RumorProtocol(RumorSettings settings, long ttlNanos, long maxStoredBytes, RandomGenerator random) {
+        this(settings, ttlNanos, maxStoredBytes, random, random.nextLong(settings.intervalNanos()), 0);
     }
 
     /**
@@ -126,9 +127,16 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
      *
      * @param hotRounds rounds for which a rumor is offered; 0 to derive it from the cluster size
      */
-    RumorProtocol(RumorSettings settings, long ttlNanos, RandomGenerator random, long phaseNanos, int hotRounds) {
+    RumorProtocol(
+            RumorSettings settings,
+            long ttlNanos,
+            long maxStoredBytes,
+            RandomGenerator random,
+            long phaseNanos,
+            int hotRounds) {
         this.settings = settings;
         ttlMillis = ttlNanos / 1_000_000;
+        this.maxStoredBytes = maxStoredBytes;
         this.hotRounds = hotRounds;
         this.phaseNanos = phaseNanos;
         this.random = random;
@@ -351,7 +359,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     /** Stores a rumor, evicting the oldest to make room. Returns false if those are still spreading. */
     private boolean store(Payload copy) {
         StoredRumor stored = new StoredRumor(copy, nowMillis() - copy.ageMillis(), nowNanos);
-        while (storedBytes + stored.memoryBytes() > MAX_STORED_BYTES) {
+        while (storedBytes + stored.memoryBytes() > maxStoredBytes) {
             if (nowNanos - oldestFirst.first().receivedNanos() < 2 * hotNanos()) return false;
             drop(oldestFirst.first());
         }
@@ -467,7 +475,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             requestedNanos = nowNanos;
         }
         List<SourceRanges> wanted = new ArrayList<>();
-        boolean canRefetch = storedBytes < MAX_STORED_BYTES / 2; // there is room for rumors that expired here too early
+        boolean canRefetch = storedBytes < maxStoredBytes / 2; // there is room for rumors that expired here too early
         for (SourceRanges entry : offered) {
             Source local = sources.get(entry.source());
             if (entry.source() == localSourceId

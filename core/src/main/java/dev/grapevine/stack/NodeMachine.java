@@ -115,7 +115,8 @@ public final class NodeMachine implements Machine {
         membership = new Membership(self, settings.membership(), random.split());
         sessions = new PeerSessions(envelope, settings.protocols().historyNanos() / 2);
         writer = new PacketWriter(envelope, sessions, membership.queue(), membership::retransmitLimit);
-        streams = new NodeStreams(new StreamReceiver(), writer, envelope);
+        streams = new NodeStreams(
+                new StreamReceiver(), writer, envelope, settings.protocols().bufferBytes());
         protocols = new ProtocolDispatcher(settings, random);
         samplingRandom = random.split();
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
@@ -571,5 +572,10 @@ public final class NodeMachine implements Machine {
         if (envelope.hasHandshake(packet)) consumer.accept(Handshake.decode(body, false));
         TypedMessage.forEach(body, (fields, type) -> consumer.accept(read(type, fields, UnaryOperator.identity())));
         return true;
+    }
+
+    /** Returns the settings that this node was created with. */
+    public NodeSettings settings() {
+        return settings;
     }
 }

@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeStreams {
     private static final int MAX_STREAM_PACKET = 17 << 20; // a payload of 16 MiB and its envelope
-    private static final long MAX_BUFFERED_BYTES = 64L << 20; // of incomplete packets on all streams together
-    private static final long MAX_QUEUED_BYTES = 4L << 20; // per peer, not counting the message being sent
     private static final int MAX_STREAMS = 1024;
     private static final int MAX_UNAUTHENTICATED = 256;
     private static final int MAX_UNAUTHENTICATED_PACKET = 64; // a member's first packet has no messages
@@ -84,6 +82,8 @@ final class NodeStreams {
         }
     }
 
+    private final long maxBufferedBytes; // of incomplete packets on all streams together
+    private final long maxQueuedBytes; // per peer, not counting the message being sent
     private final Receiver receiver;
     private final PacketWriter writer;
     private final Envelope envelope;
@@ -98,7 +98,10 @@ final class NodeStreams {
     private long bufferedBytes;
     private @Nullable Member self;
 
-    NodeStreams(Receiver receiver, PacketWriter writer, Envelope envelope) {
+    /** @param bufferBytes see {@link ProtocolSettings#bufferBytes} */
+    NodeStreams(Receiver receiver, PacketWriter writer, Envelope envelope, long bufferBytes) {
+        this.maxBufferedBytes = Math.max(bufferBytes, MAX_STREAM_PACKET + (3L << 20)); // the largest packet must pass
+        this.maxQueuedBytes = Math.max(bufferBytes / 16, 2L << 20); // the protocols' send windows must fit
         this.receiver = receiver;
         this.writer = writer;
         this.envelope = envelope;
@@ -124,7 +127,7 @@ final class NodeStreams {
     boolean send(Address peer, int type, Encodable message, long timeoutNanos) {
         Stream existing = protocolStreams.get(peer);
         Stream stream = existing == null ? new Stream(++lastId, peer, new StreamSession(envelope), -1, true) : existing;
-        if (stream.queuedBytes > MAX_QUEUED_BYTES || existing == null && streams.size() >= MAX_STREAMS) {
+        if (stream.queuedBytes > maxQueuedBytes || existing == null && streams.size() >= MAX_STREAMS) {
             stream.overflowed = true;
             return false;
         }
@@ -219,7 +222,7 @@ final class NodeStreams {
     private boolean receive(Stream stream, ByteBuffer bytes) {
         // Bytes must be buffered before they can be authenticated. All streams share one budget, so that attackers
         // cannot exhaust memory.
-        if (bufferedBytes + stream.frames.bufferedBytes() + bytes.remaining() > MAX_BUFFERED_BYTES) {
+        if (bufferedBytes + stream.frames.bufferedBytes() + bytes.remaining() > maxBufferedBytes) {
             receiver.onBadPacket(MalformedPacketException.Reason.TOO_LARGE, stream.peer);
             return false;
         }

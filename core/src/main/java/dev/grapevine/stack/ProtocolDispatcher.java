@@ -162,13 +162,15 @@ final class ProtocolDispatcher {
         TopicSettings topicSettings = new TopicSettings(
                 Math.max(2_000_000, gossipNanos / 100),
                 protocols.topicBufferBytes(),
+                protocols.bufferBytes(),
                 protocols.historyNanos(),
                 settings.membership().partialView());
         long period = settings.rumors().intervalNanos();
         // Probes already reveal differences, so the heartbeat is only a fallback.
         StateSettings stateSettings =
                 new StateSettings(period, Math.max(HEARTBEAT_NANOS, period), protocols.stateBytesPerSecond());
-        RumorProtocol rumors = new RumorProtocol(settings.rumors(), protocols.historyNanos(), random.split());
+        RumorProtocol rumors =
+                new RumorProtocol(settings.rumors(), protocols.historyNanos(), protocols.bufferBytes(), random.split());
         Aggregator aggregates = new Aggregator(random.split());
         QueryProtocol queries = new QueryProtocol(gossipNanos, random.split());
         CoordinateProtocol coordinateProtocol = new CoordinateProtocol(random.split());
@@ -212,7 +214,13 @@ final class ProtocolDispatcher {
             topics,
             new Runner<>("query", 42, QueryMessage.class, QueryCommand.class, QueryMessage::decode, queries),
             coordinates,
-            new Runner<>("rpc", 45, RpcMessage.class, RpcCommand.class, RpcMessage::decode, new RpcProtocol()),
+            new Runner<>(
+                    "rpc",
+                    45,
+                    RpcMessage.class,
+                    RpcCommand.class,
+                    RpcMessage::decode,
+                    new RpcProtocol(protocols.bufferBytes())),
             new Runner<>("drain", 39, DrainMessage.class, Drain.Start.class, DrainMessage::decode, drain),
             this.state,
             broadcast,

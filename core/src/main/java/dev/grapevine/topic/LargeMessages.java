@@ -42,7 +42,7 @@ final class LargeMessages implements ContentTransfer.Owner {
 
     LargeMessages(TopicContext context) {
         this.context = context;
-        maxBytes = Math.max(ContentId.MAX_BYTES, context.settings.bufferBytes());
+        maxBytes = Math.max(context.settings.queueBytes(), context.settings.bufferBytes());
         transfers = new ContentTransfer(this, ContentId.MAX_BYTES, TIMEOUT_NANOS);
     }
 

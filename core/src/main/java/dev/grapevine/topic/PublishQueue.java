@@ -34,7 +34,6 @@ final class PublishQueue {
     }
 
     private static final int MAX_QUEUED = 50_000;
-    private static final long MAX_QUEUED_BYTES = ContentId.MAX_BYTES;
     private static final int MAX_REPORTERS = 100_000;
     private static final int MAX_INQUIRIES = 1_024;
 
@@ -63,7 +62,7 @@ final class PublishQueue {
         PublisherId publisher =
                 new PublisherId(publish.topic(), context.self, 0, guarantee, reliable ? publish.retentionMillis() : 0);
         long bytes = publish.bytes().length;
-        if (queued >= MAX_QUEUED || queued > 0 && queuedBytes + bytes > MAX_QUEUED_BYTES) {
+        if (queued >= MAX_QUEUED || queued > 0 && queuedBytes + bytes > context.settings.queueBytes()) {
             String reason = "cannot publish to " + publisher.topic() + ": the publish queue is full (" + queued
                     + " messages, " + queuedBytes + " bytes); retry when earlier messages are accepted";
             context.effects.add(new Effect.Reject<>(command, reason));

@@ -6,11 +6,13 @@ package dev.grapevine.topic;
  * @param roundTripNanos a typical RTT between members, {@code 1..10^10}; all timeouts are multiples of it
  * @param bufferBytes memory for retained messages, {@code >= 2 MiB}; the oldest are evicted first, so the window
  *     shrinks under heavy load
+ * @param queueBytes memory for the publish queue, and the least for the contents of large messages
  * @param historyNanos how long a publisher's log is kept after its last message expires. Until then, nodes can detect
  *     what they missed and deduplicate old messages
  * @param partialView whether membership reports only a few neighbors; the node then links to all of them
  */
-public record TopicSettings(long roundTripNanos, long bufferBytes, long historyNanos, boolean partialView) {
+public record TopicSettings(
+        long roundTripNanos, long bufferBytes, long queueBytes, long historyNanos, boolean partialView) {
     public TopicSettings {
         if (roundTripNanos < 1 || roundTripNanos > 10_000_000_000L)
             throw new IllegalArgumentException("roundTripNanos must be in 1..10^10: " + roundTripNanos);

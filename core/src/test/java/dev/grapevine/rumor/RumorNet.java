@@ -20,7 +20,7 @@ final class RumorNet {
     private final Set<String> received = new HashSet<>();
 
     RumorNet(int size, RumorSettings settings, long seed) {
-        this(size, random -> new RumorProtocol(settings, DAY, random), seed);
+        this(size, random -> new RumorProtocol(settings, DAY, 64 << 20, random), seed);
     }
 
     RumorNet(int size, Function<RandomGenerator, RumorProtocol> factory, long seed) {

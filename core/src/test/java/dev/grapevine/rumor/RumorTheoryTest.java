@@ -32,7 +32,12 @@ class RumorTheoryTest {
         RumorNet net = new RumorNet(
                 n,
                 random -> new RumorProtocol(
-                        settings, RumorNet.DAY, random, synchronous ? PERIOD - 1 : random.nextLong(PERIOD), 1000),
+                        settings,
+                        RumorNet.DAY,
+                        64 << 20,
+                        random,
+                        synchronous ? PERIOD - 1 : random.nextLong(PERIOD),
+                        1000),
                 seed);
         net.net.delay(0, 0);
         net.net.probeInterval(0);

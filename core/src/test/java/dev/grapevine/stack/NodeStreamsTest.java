@@ -67,7 +67,8 @@ class NodeStreamsTest {
                 }
             },
             writer,
-            envelope);
+            envelope,
+            64 << 20);
 
     private List<Effect> effectsAt(long nowNanos, Runnable input) {
         effects.clear();

@@ -44,7 +44,7 @@ class TopicNetTest {
                 (self, random) -> new TopicProtocol(
                         self.name(),
                         self.generation(),
-                        new TopicSettings(2 * MS, 32 << 20, 86_400_000L * MS, partialView)),
+                        new TopicSettings(2 * MS, 32 << 20, 64 << 20, 86_400_000L * MS, partialView)),
                 Long.getLong("grapevine.seed", 5));
     }
 
@@ -561,7 +561,9 @@ class TopicNetTest {
         var small = new ProtocolNet<TopicMessage, TopicCommand, TopicProtocol>(
                 TopicMessage::decode,
                 (self, random) -> new TopicProtocol(
-                        self.name(), self.generation(), new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, false)),
+                        self.name(),
+                        self.generation(),
+                        new TopicSettings(2 * MS, 2 << 20, 64 << 20, 86_400_000L * MS, false)),
                 5);
         small.add(4);
         small.run(5 * SECOND);

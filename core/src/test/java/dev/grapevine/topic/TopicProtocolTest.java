@@ -88,7 +88,8 @@ class TopicProtocolTest {
         }
     }
 
-    private TopicProtocol node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, true));
+    private TopicProtocol node =
+            new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 64 << 20, 86_400_000L * MS, true));
 
     @BeforeEach
     void threeNeighbors() {
@@ -397,7 +398,7 @@ class TopicProtocolTest {
 
     @Test
     void membersReportAMessageOnlyWhenItsPublisherAsks() {
-        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, false));
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 64 << 20, 86_400_000L * MS, false));
         threeNeighbors();
         publish(Guarantee.RELIABLE, BYTES, 0);
         assertThat(countDeliveries(10 * MS))
@@ -573,7 +574,7 @@ class TopicProtocolTest {
     @Test
     void aNewMemberBackfillsBestEffortMessagesPublishedSinceItsStart() {
         long start = 10_000 * MS;
-        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, true));
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 64 << 20, 86_400_000L * MS, true));
         for (Address peer : List.of(B, C, D)) setNeighborStatus(peer, Status.ALIVE, start);
         assertThat(receive(B, bestEffort(99), start + 2_000 * MS))
                 .contains(delivered(BEST_EFFORT, 99, B, start + 2_000 * MS));

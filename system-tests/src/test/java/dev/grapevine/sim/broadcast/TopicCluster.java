@@ -143,7 +143,7 @@ public final class TopicCluster {
             Address address = Address.ipv4(FIRST_ADDRESS + index, 7946);
             self = new Member("node-" + index, 1, 0, Status.ALIVE, address, Tags.NONE, 1, 1);
             topics = new TopicProtocol(
-                    self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, BUFFER_BYTES, DAY_NANOS, true));
+                    self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, BUFFER_BYTES, 64 << 20, DAY_NANOS, true));
         }
 
         @Override

@@ -1,0 +1,147 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.Response;
+import dev.grapevine.RpcException;
+import dev.grapevine.core.RejectedException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Callers, handlers and peers do not hold each other up. */
+class RpcBulkheadTest {
+    @ParameterizedTest(name = "{0} requests of {1} bytes every 100 ms")
+    @CsvSource({"150, 1", "8, 500000"})
+    void onlyTheCallerThatFloodsAHandlerIsRejected(int count, int sizeBytes) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(index == 2 ? 128 << 20 : 1 << 30));
+            cluster.awaitJoined();
+            cluster.node(2).rpc().onRequest("slow", request -> cluster.runFor(Duration.ofMillis(100)));
+            cluster.node(2).rpc().onRequest("quick", request -> {});
+            List<CompletableFuture<Response>> flood = new ArrayList<>();
+            List<CompletableFuture<Response>> modest = new ArrayList<>();
+
+            for (int round = 0; round < 50; round++) {
+                for (int i = 0; i < count; i++)
+                    flood.add(cluster.node(0).rpc().request("node-2", "slow", new byte[sizeBytes]));
+                modest.add(cluster.node(0).rpc().request("node-2", "quick", ""));
+                modest.add(cluster.node(1).rpc().request("node-2", "quick", ""));
+                modest.add(cluster.node(1).rpc().request("node-2", "slow", ""));
+                cluster.runFor(Duration.ofMillis(100));
+            }
+            cluster.runFor(Duration.ofSeconds(1));
+
+            assertThat(modest).allMatch(response -> response.state() == Future.State.SUCCESS);
+            assertThat(flood)
+                    .anyMatch(response -> response.isCompletedExceptionally()
+                            && response.exceptionNow() instanceof RpcException error
+                            && error.reason() == RpcException.Reason.BUSY);
+        }
+    }
+
+    @GrapevineTest(nodes = 6, seeds = 1)
+    void stoppedMembersTakeOnlyTheirShareOfASmallHeap(SimulatedCluster cluster) {
+        cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(128 << 20));
+        cluster.awaitJoined();
+        cluster.node(1).rpc().onRequest("h", request -> {});
+        for (int i = 2; i < 6; i++) cluster.pause(i);
+        byte[] payload = new byte[100_000];
+
+        List<CompletableFuture<Response>> requests = IntStream.range(0, 1_000)
+                .mapToObj(i -> cluster.node(0).rpc().request("node-" + (2 + i % 4), "h", payload))
+                .toList();
+        cluster.node(0).rpc().request("node-1", "h", new byte[1 << 20]).join();
+
+        long queued = requests.stream().filter(request -> !request.isDone()).count();
+        assertThat(queued * payload.length).isBetween(8L << 20, 16L << 20);
+        assertThat(requests.getLast().exceptionNow()).isInstanceOf(RejectedException.class);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void theLargestPayloadPassesWithASmallHeap(SimulatedCluster cluster) {
+        cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(128 << 20));
+        cluster.awaitJoined();
+        cluster.node(1).rpc().onRequest("echo", request -> request.respond(request.bytes()));
+
+        for (int i = 0; i < 2; i++)
+            assertThat(cluster.node(0)
+                            .rpc()
+                            .request("node-1", "echo", new byte[16 << 20])
+                            .join()
+                            .bytes()
+                            .length)
+                    .isEqualTo(16 << 20);
+    }
+
+    /** Each digit of a route is the next node to ask. */
+    @ParameterizedTest
+    @ValueSource(strings = {"1010101", "0000", "1201201", "1100"})
+    void chainsOfRequestsComplete(String route) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.awaitJoined();
+            for (Grapevine node : cluster.nodes())
+                node.rpc()
+                        .onRequest(
+                                "hop",
+                                request -> request.respond(
+                                        request.asString().isEmpty()
+                                                ? "end"
+                                                : follow(node, request.asString())
+                                                        .join()
+                                                        .asString()));
+
+            // Several chains at once, which also cross each other.
+            List<CompletableFuture<Response>> chains = new ArrayList<>();
+            for (Grapevine node : cluster.nodes()) {
+                chains.add(follow(node, route));
+                chains.add(follow(node, route.substring(1)));
+            }
+
+            assertThat(chains).allMatch(chain -> chain.join().asString().equals("end"));
+        }
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aChainContinuesInDependentStages(SimulatedCluster cluster) {
+        for (Grapevine node : cluster.nodes()) {
+            node.rpc().onRequest("first", request -> {});
+            node.rpc().onRequest("hop", request -> {
+                if (request.asString().isEmpty()) return;
+                node.rpc()
+                        .request(request.sender(), "first", "")
+                        .thenCompose(response -> follow(node, request.asString()))
+                        .join();
+            });
+        }
+
+        assertThat(follow(cluster.node(0), "10101").join().member()).isEqualTo("node-1");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void forwardedRequestsKeepTheirOrder(SimulatedCluster cluster) {
+        List<String> handled = new ArrayList<>();
+        cluster.node(1).rpc().onRequest("h", request -> cluster.node(1).rpc().request("node-2", "h", request.bytes()));
+        cluster.node(2).rpc().onRequest("h", request -> {
+            cluster.runFor(Duration.ofMillis(cluster.random().nextInt(20)));
+            handled.add(request.asString());
+        });
+        List<String> sent = IntStream.range(0, 50).mapToObj(String::valueOf).toList();
+
+        for (String payload : sent) cluster.node(0).rpc().request("node-1", "h", payload);
+        cluster.runFor(Duration.ofSeconds(3));
+
+        assertThat(handled).isEqualTo(sent);
+    }
+
+    private static CompletableFuture<Response> follow(Grapevine from, String route) {
+        return from.rpc().request("node-" + route.charAt(0), "hop", route.substring(1));
+    }
+}
