@@ -11,6 +11,10 @@ module dev.grapevine.core {
             dev.grapevine,
             dev.grapevine.testkit,
             dev.grapevine.sim;
+    exports dev.grapevine.ring to
+            dev.grapevine,
+            dev.grapevine.testkit,
+            dev.grapevine.sim;
     exports dev.grapevine.rpc to
             dev.grapevine,
             dev.grapevine.testkit,

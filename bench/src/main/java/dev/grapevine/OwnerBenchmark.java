@@ -1,6 +1,8 @@
 package dev.grapevine;
 
-import dev.grapevine.OwnerTable.Participant;
+import dev.grapevine.ring.OwnerTable;
+import dev.grapevine.ring.OwnerTable.Participant;
+import dev.grapevine.ring.Slots;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -16,7 +18,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** The lookup in {@link Ring#owner}, without the check for membership changes. */
+/** The lookup in {@link Ring#owner}, without the check of the lease. */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -45,6 +47,6 @@ public class OwnerBenchmark {
     @Benchmark
     public Optional<String> owner() {
         next = next + 1 == keys.length ? 0 : next + 1;
-        return table.owner(OwnerTable.slot(keys[next], 42));
+        return table.owner(Slots.of(keys[next], 42));
     }
 }

@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.core.Event;
+import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
@@ -57,9 +58,10 @@ final class EventRouter implements MachineObserver {
     public boolean wants(Event event) {
         if (store != null) store.accept(event);
         if (logger != null) logger.onEvent(event);
-        boolean isRequest = event instanceof RequestReceived || event instanceof InspectionRequested;
-        if (isRequest || RingHandoff.concerns(event)) routeInternally(event);
-        if (!isRequest) listeners.publish(event);
+        boolean isInternal =
+                event instanceof RequestReceived || event instanceof InspectionRequested || event instanceof RingEvent;
+        if (isInternal) routeInternally(event);
+        else listeners.publish(event);
         return false; // each listener has its own queue
     }
 

@@ -13,6 +13,7 @@ import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.recorder.RecorderSettings;
+import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.runtime.Driver;
@@ -73,7 +74,7 @@ public final class Grapevine implements AutoCloseable {
     private final ListenerRegistry listeners;
     private final ReplicatedState state;
     private final Rpc rpc;
-    private final RingHandoff rings;
+    private final RingRegistry rings;
     private final Object lock = new Object();
     private final GracefulLeave gracefulLeave;
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -100,16 +101,16 @@ public final class Grapevine implements AutoCloseable {
         this.listeners = listeners;
         this.state = new ReplicatedState(new Replica(name, driver, machine::state, listeners), resources.store());
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
-        this.rings = new RingHandoff(this, driver, executor);
+        this.rings = new RingRegistry(name, driver, resources.store());
         RpcDispatcher handlers =
                 new RpcDispatcher(driver, rings, machine.settings().protocols().bufferBytes());
-        this.rpc = new Rpc(handlers, driver, this::ring);
         this.gracefulLeave = new GracefulLeave(name, driver, listeners, rings::handOff, config.drainTimeout);
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);
+        this.rpc = new Rpc(handlers, new OwnerRequests(driver, handlers, rings, this::snapshot));
         router.setInternalHandler(event -> {
             if (event instanceof RequestReceived received) handlers.onRequestReceived(received);
             else if (event instanceof InspectionRequested request) inspections.onRequest(request);
-            else rings.enqueue(event);
+            else if (event instanceof RingEvent ringEvent) rings.onEvent(ringEvent);
         });
         driver.closed()
                 .thenRun(resources::release); // covers every way of stopping, including the end of a shared event loop
@@ -387,7 +388,7 @@ public final class Grapevine implements AutoCloseable {
      *     is not a valid {@link Ring} weight
      */
     public CompletableFuture<Void> setTags(Map<String, String> tags) {
-        return execute(new MemberCommand.SetTags(RingMembers.validateTags(tags)));
+        return execute(new MemberCommand.SetTags(RingRegistry.validateTags(tags)));
     }
 
     /** Changes this node's advertised address, for example after a port mapping changed. */
@@ -440,15 +441,15 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Returns the ring with this name, which shards keys across the members. The first call creates it.
+     * Returns the ring with this name, which shards keys across the members. The first call opens it, and from then on this node takes part in it. To only send requests to its owners, use {@link Rpc#requestOwner} without opening it.
      *
-     * @throws IllegalStateException with a {@link Builder#partialView}, since a ring needs the full member list
+     * @throws IllegalStateException with a {@link Builder#partialView}, since a ring needs the full member list, or if 64 rings are open
      */
     public Ring ring(String name) {
         if (name.isEmpty()) throw new IllegalArgumentException("ring name must not be empty");
         if (machine.membership().hasPartialView())
             throw new IllegalStateException("rings need the full member list and cannot be used with partialView");
-        return rings.ring(name);
+        return rings.open(name);
     }
 
     /** Adds a listener for queries with this name. */
@@ -693,7 +694,7 @@ public final class Grapevine implements AutoCloseable {
          *     is not a valid {@link Ring} weight
          */
         public Builder tags(Map<String, String> tags) {
-            config.tags = RingMembers.validateTags(tags);
+            config.tags = RingRegistry.validateTags(tags);
             return this;
         }
 

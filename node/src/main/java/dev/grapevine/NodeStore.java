@@ -3,6 +3,8 @@ package dev.grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
+import dev.grapevine.ring.RingCommand;
+import dev.grapevine.ring.RingEvent;
 import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
@@ -28,18 +30,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persists a node's generation, peer addresses and replicated state in the write-ahead log. It keeps no in-memory copy
+ * Persists a node's generation, peer addresses, fencing token and replicated state in the write-ahead log. It keeps no in-memory copy
  * of the replicated state.
  */
 final class NodeStore implements AutoCloseable {
     // Keys of replicated state use other prefixes.
     private static final Key GENERATION = new Key(new byte[] {'g'});
     private static final Key ADDRESSES = new Key(new byte[] {'a'});
+    private static final Key FENCING_TOKEN = new Key(new byte[] {'t'});
     private static final int RESTORE_BATCH_BYTES = 1 << 20;
 
     private final WriteAheadLog log;
     private final Map<Key, byte[]> recovered = new LinkedHashMap<>(); // read at startup; emptied by restore
-    private final Map<Key, byte[]> metadata = new LinkedHashMap<>(); // the generation and the addresses
+    private final Map<Key, byte[]> metadata = new LinkedHashMap<>(); // everything but replicated state
     private @Nullable StateReplica state;
 
     /**
@@ -50,7 +53,7 @@ final class NodeStore implements AutoCloseable {
      */
     NodeStore(Path directory, Duration fsyncInterval) {
         log = WriteAheadLog.open(directory, fsyncInterval, recovered);
-        for (Key key : List.of(GENERATION, ADDRESSES)) {
+        for (Key key : List.of(GENERATION, ADDRESSES, FENCING_TOKEN)) {
             byte[] value = recovered.remove(key);
             if (value != null) metadata.put(key, value);
         }
@@ -96,12 +99,25 @@ final class NodeStore implements AutoCloseable {
         return addresses;
     }
 
+    private long fencingToken() {
+        byte[] stored = metadata.get(FENCING_TOKEN);
+        return stored == null || stored.length != Long.BYTES
+                ? 0
+                : ByteBuffer.wrap(stored).getLong();
+    }
+
     /** Persists the event if it is one that needs persisting. Called between two inputs of the machine. */
     void onEvent(Event event) {
         if (event instanceof NodeEvent.KnownPeersChanged(List<Address> addresses)) {
             StringBuilder text = new StringBuilder();
             for (Address address : addresses) text.append(address).append('\n');
             put(ADDRESSES, text.toString().getBytes(StandardCharsets.UTF_8));
+        } else if (event instanceof RingEvent.PersistToken(long token)) {
+            put(
+                    FENCING_TOKEN,
+                    ByteBuffer.allocate(Long.BYTES)
+                            .putLong(Math.max(token, fencingToken()))
+                            .array());
         } else if (event instanceof StateEvent.Persist(List<StorageRecord> items)) log.append(items);
         offerSnapshot();
     }
@@ -135,6 +151,7 @@ final class NodeStore implements AutoCloseable {
             }
             node.accept(new StateCommand.Restore(batch, log.isIntact(), remaining.hasNext()));
         }
+        if (fencingToken() > 0) node.accept(new RingCommand.TokenPersisted(fencingToken()));
         log.markRepaired();
         state = replica;
     }

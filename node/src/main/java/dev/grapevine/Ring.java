@@ -1,155 +1,213 @@
 package dev.grapevine;
 
-import dev.grapevine.RingMembers.View;
-import dev.grapevine.wire.Hash;
-import dev.grapevine.wire.Wire;
-import java.util.ArrayList;
+import dev.grapevine.ring.Assignment;
+import dev.grapevine.ring.Deadline;
+import dev.grapevine.ring.OwnerTable;
+import dev.grapevine.ring.RingCommand;
+import dev.grapevine.ring.RingEvent;
+import dev.grapevine.ring.RingMembers;
+import dev.grapevine.ring.RingSettings;
+import dev.grapevine.ring.Slots;
+import dev.grapevine.runtime.Driver;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.OptionalLong;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Shards keys across the live members by weighted rendezvous hashing. Every member computes the owner of a key locally,
- * and a member that joins or leaves moves only its own keys.
+ * Shards keys across the members that have opened this ring, by weighted rendezvous hashing. Every member looks up the
+ * owner of a key locally, and a member that joins or leaves moves only its own keys.
  * <pre>{@code
- * Ring jobs = node.ring("jobs");
- * jobs.owner("invoice-7");                                   // the same on every member
+ * Ring jobs = node.ring("jobs").quorum(5);
  * jobs.onAssigned(mine -> allJobs.stream().filter(mine).forEach(this::start));
  * jobs.onRevoked(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop));
+ * jobs.fencingToken("invoice-7").ifPresent(token -> database.write("invoice-7", result, token));
  * }</pre>
  *
- * <p>A member's {@code weight} tag, an integer from 0 to 1000 (default 1), sets its relative share of the keys. Its
- * {@code zone} tag names its failure domain, for {@link #owners}.
+ * <p><b>With a {@link #quorum}, two members never own a key at the same time.</b> Ownership is a lease of 4 s that a
+ * majority renews every second. This assumes that clock rates differ by less than 10 %. No lease can stop a process that
+ * pauses between checking {@link #owns} and acting, so pass the {@link #fencingToken} to whatever you write to.
+ *
+ * <p><b>Without a quorum, the ring stays available on both sides of a partition</b>, and each side has its own owners.
  *
  * <p>Hand-off is ordered: the old owner's {@link #onRevoked} listeners and {@link Rpc#requestOwner} handlers return before
- * the new owner {@link #owns} the key. This requires all members to agree on the membership.
+ * the new owner owns the key, unless the old owner has lost its lease or, without a quorum, was declared failed.
  *
- * <p>Ownership is not a lock. A member that is partitioned, or was falsely declared failed, keeps its keys until it
- * notices, which can take minutes; until then a key has two owners. If that must never happen, use a lock with a
- * fencing token in a database.
+ * <p>A member's {@code weight} tag, an integer from 0 to 1000 (default 1), sets its relative share of the keys. Its
+ * {@code zone} tag names its failure domain. Thread-safe; no method blocks.
  */
 public final class Ring {
-    private final RingHandoff handoff;
     private final String name;
-    private final long salt;
-    private volatile RingMembers members;
-    private volatile int expected; // 0 without a quorum
-    private volatile List<OwnerTable> held = List.of(); // this node owns the keys that all of these tables assign to it
-    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> assignedListeners =
-            new CopyOnWriteArrayList<>();
-    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> revokedListeners =
-            new CopyOnWriteArrayList<>();
-    private int releasing; // revocations whose listeners have not returned; guarded by rings
+    private final long id;
+    private final Driver driver;
+    private final RingListeners listeners;
+    private final Object settingsLock = new Object();
+    private volatile RingSettings settings = RingSettings.DEFAULT;
+    private volatile State state;
 
-    private final List<String> activeKeys = new ArrayList<>(); // keys with a running request handler; guarded by rings
-    private final List<Thread> workers =
-            new ArrayList<>(); // threads in such a handler or in a listener; guarded by rings
+    /** The machine's last word, which holds until the deadline. */
+    private record State(RingEvent.Changed ring, Deadline until) {}
 
-    Ring(RingHandoff handoff, String name, RingMembers members) {
-        this.handoff = handoff;
+    Ring(String name, Driver driver) {
         this.name = name;
-        this.salt = Hash.of(name);
-        this.members = members;
+        this.id = RingMembers.idOf(name);
+        this.driver = driver;
+        listeners = new RingListeners(name, id, driver);
+        state = new State(
+                new RingEvent.Changed(name, settings, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", ""),
+                Deadline.PAST);
+    }
+
+    void open() {
+        synchronized (settingsLock) {
+            open(settings);
+        }
     }
 
     /**
-     * Restricts the ring to members with this tag. Use the same filter on every node, including those that only look up
-     * owners.
+     * Makes this node take part only while it has this tag. Without the tag it can still look up owners.
+     *
+     * @throws IllegalArgumentException if the key is empty
+     * @throws RejectedExecutionException if the node's command queue is full
      */
     public Ring tag(String key, String value) {
-        if (key.isEmpty() || key.indexOf('=') >= 0)
-            throw new IllegalArgumentException("tag key must not be empty or contain '=': \"" + key + "\"");
-        String tag = key + "=" + value;
-        if (Wire.utf8Size(tag) > RingHandoff.MAX_TAG_BYTES)
-            throw new IllegalArgumentException(
-                    "ring tag must be at most " + RingHandoff.MAX_TAG_BYTES + " bytes of UTF-8: " + Wire.utf8Size(tag));
-        synchronized (handoff) {
-            if (tag.equals(members.tag())) return this;
-            members = handoff.membersFor(tag);
-            release(OwnerTable.EMPTY); // the new set of members has not agreed to this node's keys
-            handoff.scheduleEvaluation();
+        if (key.isEmpty()) throw new IllegalArgumentException("tag key must not be empty");
+        synchronized (settingsLock) {
+            return change(new RingSettings(settings.expected(), key, value));
         }
-        return this;
     }
 
     /**
-     * Requires a majority of the expected members: while this node sees fewer live ones, keys have no owner. Use the
-     * same value on every node.
+     * Makes ownership exclusive: a key has an owner only while a majority of the expected members renews its lease. The
+     * ring may have more members than expected; then {@code expected} of them vote, and at most 25. Set the same value on
+     * every member, right after opening the ring. If values differ, the highest applies.
      *
-     * @param expected the normal number of members in the ring, {@code >= 1}
+     * @param expected the normal number of members in the ring, {@code 1..16383}
+     * @throws RejectedExecutionException if the node's command queue is full
      */
     public Ring quorum(int expected) {
         if (expected < 1) throw new IllegalArgumentException("quorum must be at least 1: " + expected);
-        synchronized (handoff) {
-            this.expected = expected;
-            if (!held.isEmpty() && !hasQuorum(members.view())) release(OwnerTable.EMPTY);
-            handoff.scheduleEvaluation();
+        synchronized (settingsLock) {
+            return change(new RingSettings(expected, settings.tagKey(), settings.tagValue()));
         }
+    }
+
+    private Ring change(RingSettings next) {
+        if (!next.equals(settings)) open(next);
         return this;
     }
 
-    /** Returns the owner of a key in this node's view; empty if the ring has no members or no quorum. */
-    public Optional<String> owner(String key) {
-        View view = members.view();
-        return hasQuorum(view) ? view.owners().owner(slot(key)) : Optional.empty();
+    private void open(RingSettings next) {
+        if (!driver.post(new RingCommand.Open(name, next)) && !driver.closed().isDone())
+            throw new RejectedExecutionException("cannot configure ring " + name + ": command queue is full");
+        settings = next;
     }
 
     /**
-     * Returns the preference list for replicating a key, starting with its {@link #owner} and spread across zones if
-     * possible.
+     * Returns the member that owns a key, or is about to. Empty while this node cannot know; see {@link
+     * #unavailableReason}.
+     */
+    public Optional<String> owner(String key) {
+        return table().owner(Slots.of(key, id));
+    }
+
+    /**
+     * Returns the preference list for replicating a key: its {@link #owner}, the member that succeeds the owner, and then
+     * members of zones that are not in the list yet. Three replicas thus span at least two zones.
      *
      * @param count maximum number of members, {@code >= 0}
      */
     public List<String> owners(String key, int count) {
         if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
-        View view = members.view();
-        return hasQuorum(view) ? view.owners().owners(slot(key), count) : List.of();
+        return table().owners(Slots.of(key, id), count);
+    }
+
+    private OwnerTable table() {
+        State now = state;
+        return isValid(now) ? now.ring.owners() : OwnerTable.EMPTY;
     }
 
     /**
-     * Returns whether this node currently owns the key. Outside partitions and false failure declarations, the previous
-     * owner has released it, and no other member takes it until this node has.
+     * Returns whether this node owns the key at this moment. It checks the lease against the monotonic and the wall
+     * clock, so it turns false on time even if the node's own thread is stalled.
      */
     public boolean owns(String key) {
-        return handoff.isAwake() && holds(key);
-    }
-
-    /** Returns whether all members have voted for this node's current view, so that no rebalance is in progress. */
-    public boolean isStable() {
-        return handoff.isAwake() && members.isStable() && hasQuorum(members.view());
+        State now = state;
+        return now.ring.owned().slots().contains(Slots.of(key, id)) && isValid(now);
     }
 
     /**
-     * Returns a warning about the ring's configuration; empty if there is none. Detects members with a different {@link
-     * #tag} or {@link #quorum}, invalid weights, a missing quorum, and a ring so large that both sides of a partition
-     * could have a quorum. The node also logs these warnings.
+     * Returns the fencing token of a key that this node owns; empty if it does not, or if the ring has no quorum. The
+     * token is positive, stays the same while this node keeps the key, and is higher than that of every earlier owner.
+     * Storage that rejects tokens below the highest it has seen is safe from a former owner's late writes.
+     */
+    public OptionalLong fencingToken(String key) {
+        State now = state;
+        long token = now.ring.owned().token(Slots.of(key, id));
+        return token != 0 && isValid(now) ? OptionalLong.of(token) : OptionalLong.empty();
+    }
+
+    private boolean isValid(State now) {
+        return now.ring.settings().equals(settings)
+                && !now.until.hasPassed(driver.machineNanos(), driver.epochMillis())
+                && !driver.closed().isDone();
+    }
+
+    /** Returns whether a key has at most one owner even in a partition, which takes a {@link #quorum}. */
+    public boolean isExclusive() {
+        return settings.expected() > 0;
+    }
+
+    /**
+     * Returns whether this node takes part and knows of no hand-off in progress. A member that has just failed is not
+     * yet such a hand-off.
+     */
+    public boolean isStable() {
+        State now = state;
+        return now.ring.stable() && isValid(now);
+    }
+
+    /**
+     * Returns why this node cannot own keys now, for example which members are missing for a quorum; empty if nothing
+     * prevents it. The node logs a reason that lasts.
+     */
+    public Optional<String> unavailableReason() {
+        State now = state;
+        if (driver.closed().isDone()) return describe("is closed");
+        if (!now.ring.unavailableReason().isEmpty()) return describe("is unavailable: " + now.ring.unavailableReason());
+        return isValid(now) ? Optional.empty() : describe("is unavailable: it is starting, or this node has stalled");
+    }
+
+    /**
+     * Returns a warning about the ring's settings; empty if there is none. It reports members with a different {@link
+     * #quorum}, invalid weights, and, without a quorum, failed members that may still own keys. The node logs a warning
+     * that lasts.
      */
     public Optional<String> configWarning() {
-        return handoff.configChecker().warning(this);
+        String warning = state.ring.warning();
+        return warning.isEmpty() ? Optional.empty() : describe(warning);
+    }
+
+    private Optional<String> describe(String predicate) {
+        return Optional.of("ring " + name + " " + predicate);
     }
 
     /**
      * Adds a listener for keys assigned to this node. It is first called with the keys that the node already owns. A
-     * ring's listeners run sequentially and may block.
+     * ring's listeners run sequentially and may block; those of other rings do not wait for them.
      */
     public Subscription onAssigned(Consumer<? super Predicate<String>> listener) {
-        synchronized (handoff) {
-            assignedListeners.add(listener);
-            List<OwnerTable> now = held;
-            if (!now.isEmpty()) callAll(List.of(listener), key -> owns(now, key));
-        }
-        return () -> assignedListeners.remove(listener);
+        return listeners.onAssigned(listener);
     }
 
     /**
-     * Adds a listener for keys revoked from this node. The next owner waits until the listener has returned, and for
-     * any request handlers still running for those keys.
+     * Adds a listener for keys revoked from this node; {@link #owns} is already false for them. The next owner waits until
+     * the listener has returned, and for request handlers still running for those keys, but not beyond this node's lease.
      */
     public Subscription onRevoked(Consumer<? super Predicate<String>> listener) {
-        revokedListeners.add(listener);
-        return () -> revokedListeners.remove(listener);
+        return listeners.onRevoked(listener);
     }
 
     /** Returns the ring's name. */
@@ -159,141 +217,39 @@ public final class Ring {
 
     @Override
     public String toString() {
-        View view = members.view();
-        String state = !hasQuorum(view) ? ", " + quorumSize() + " needed" : isStable() ? "" : ", rebalancing";
-        return "ring " + name + " (" + view.size() + (view.size() == 1 ? " member" : " members") + state + ")";
+        int size = table().participants().size();
+        return unavailableReason()
+                .orElse("ring " + name + " (" + size + (size == 1 ? " member, " : " members, ")
+                        + (isExclusive() ? "exclusive" : "not exclusive") + (isStable() ? ")" : ", rebalancing)"));
     }
 
-    private String queueKey() {
-        return "ring/" + name;
+    // ---- called on the event loop ----
+
+    void onChanged(RingEvent.Changed changed) {
+        state = new State(changed, state.until);
+        listeners.onOwned(changed.owned().slots(), changed.revocation());
     }
 
-    private int slot(String key) {
-        return OwnerTable.slot(key, salt);
+    void onRenewed(Deadline until) {
+        state = new State(state.ring, until);
     }
 
-    private boolean holds(String key) {
-        return owns(held, key);
-    }
-
-    private boolean owns(List<OwnerTable> tables, String key) {
-        int slot = slot(key);
-        for (OwnerTable table : tables) if (!table.owner(slot).orElse("").equals(handoff.self())) return false;
-        return !tables.isEmpty();
-    }
+    // ---- for RPC and closing ----
 
     /** Returns whether this node owns the key, and if so delays its hand-off until {@link #endRequest}. */
     boolean beginRequest(String key) {
-        synchronized (handoff) {
-            if (!owns(key)) return false;
-            activeKeys.add(key);
-            workers.add(Thread.currentThread());
-            return true;
-        }
+        // Registered before the check, so that a revocation either is seen here or sees this request.
+        listeners.beginRequest(key);
+        if (owns(key)) return true;
+        listeners.endRequest(key);
+        return false;
     }
 
     void endRequest(String key) {
-        synchronized (handoff) {
-            activeKeys.remove(key);
-            workers.remove(Thread.currentThread());
-            if (!holds(key)) handoff.scheduleEvaluation();
-        }
+        listeners.endRequest(key);
     }
 
-    // ---- called by RingHandoff, with its lock held ----
-
-    RingMembers members() {
-        return members;
-    }
-
-    boolean hasQuorum(View view) {
-        return view.size() >= quorumSize();
-    }
-
-    /** Returns the expected number of members; 0 without a quorum. */
-    int expected() {
-        return expected;
-    }
-
-    /** Returns the quorum size; 0 without a quorum. */
-    int quorumSize() {
-        int all = expected;
-        return all == 0 ? 0 : all / 2 + 1;
-    }
-
-    boolean waitsForThisThread() {
-        return workers.contains(Thread.currentThread());
-    }
-
-    /** Returns whether this node owns no keys and has finished all work on revoked ones. */
-    boolean isEmpty() {
-        return held.isEmpty() && !isReleasing();
-    }
-
-    private boolean isReleasing() {
-        return releasing > 0 || !activeKeys.stream().allMatch(this::holds);
-    }
-
-    /** Returns whether this node has released all keys that {@code next} assigns to others. */
-    boolean hasReleased(OwnerTable next) {
-        return !isReleasing() && (held.isEmpty() || keepsAll(next));
-    }
-
-    // If participants were only removed, each remaining one keeps all its keys.
-    private boolean keepsAll(OwnerTable next) {
-        return takesPart(next) && held.stream().anyMatch(table -> table.includes(next));
-    }
-
-    private boolean takesPart(OwnerTable table) {
-        return table.participants().stream()
-                .anyMatch(participant -> participant.name().equals(handoff.self()));
-    }
-
-    /** Releases the keys that {@code next} assigns to others. */
-    void release(OwnerTable next) {
-        List<OwnerTable> before = held;
-        if (before.isEmpty() || keepsAll(next)) return;
-        List<OwnerTable> after = new ArrayList<>();
-        if (takesPart(next)) {
-            after.addAll(before);
-            after.add(next);
-        }
-        held = after;
-        if (revokedListeners.isEmpty()) return;
-        releasing++;
-        callAll(revokedListeners, key -> owns(before, key) && !owns(after, key));
-        handoff.executor().execute(queueKey(), () -> {
-            synchronized (handoff) {
-                releasing--;
-                handoff.scheduleEvaluation();
-            }
-        });
-    }
-
-    /** Acquires all keys that {@code next} assigns to this node. */
-    void acquire(OwnerTable next) {
-        if (!takesPart(next)) return;
-        List<OwnerTable> before = held;
-        held = List.of(next);
-        if (before.isEmpty() || !before.stream().allMatch(next::includes))
-            callAll(assignedListeners, key -> owns(List.of(next), key) && !owns(before, key));
-    }
-
-    private void callAll(List<Consumer<? super Predicate<String>>> listeners, Predicate<String> keys) {
-        for (Consumer<? super Predicate<String>> listener : listeners)
-            handoff.executor().execute(queueKey(), () -> call(listener, keys));
-    }
-
-    private void call(Consumer<? super Predicate<String>> listener, Predicate<String> keys) {
-        synchronized (handoff) {
-            workers.add(Thread.currentThread());
-        }
-        try {
-            listener.accept(keys);
-        } finally {
-            synchronized (handoff) {
-                workers.remove(Thread.currentThread());
-            }
-        }
+    RingListeners listeners() {
+        return listeners;
     }
 }

@@ -1,14 +1,13 @@
 package dev.grapevine;
 
 import dev.grapevine.core.RejectedException;
-import dev.grapevine.runtime.Driver;
+import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Request-response between members, addressed by member name or by ring key. Thread-safe.
@@ -23,13 +22,11 @@ public final class Rpc {
     private static final Duration DEFAULT_OWNER_TIMEOUT = Duration.ofSeconds(10);
 
     private final RpcDispatcher dispatcher;
-    private final Driver driver;
-    private final Function<String, Ring> rings;
+    private final OwnerRequests ownerRequests;
 
-    Rpc(RpcDispatcher dispatcher, Driver driver, Function<String, Ring> rings) {
+    Rpc(RpcDispatcher dispatcher, OwnerRequests ownerRequests) {
         this.dispatcher = dispatcher;
-        this.driver = driver;
-        this.rings = rings;
+        this.ownerRequests = ownerRequests;
     }
 
     /**
@@ -77,10 +74,12 @@ public final class Rpc {
 
     /**
      * Sends a request to the owner of a key, and retries with the next owner if that member fails or gives up the key.
-     * A member that fails may already have handled the request, so the handler should be idempotent.
+     * A member that fails may already have handled the request, so the handler should be idempotent. The request
+     * fails with {@code NOT_OWNER}, {@code NO_HANDLER} or {@code BUSY} only if no attempt can have been handled. The sender
+     * need not have opened the ring.
      *
      * @param ring the name of both the {@link Grapevine#ring ring} and the handler that its members register. A member
-     *     that has the ring only handles requests for keys that it {@link Ring#owns}
+     *     only handles requests for keys that it {@link Ring#owns}
      * @param key 1 to 1024 bytes of UTF-8; available to the handler as {@link Request#key}
      * @param payload up to 16 MiB
      * @param timeout for all attempts together, up to an hour
@@ -90,11 +89,14 @@ public final class Rpc {
         if (key.isEmpty()) throw new IllegalArgumentException("key must not be empty");
         // Encoding would replace the surrogate, and the owner would see another key.
         if (!Wire.isValidUnicode(key)) throw new IllegalArgumentException("key contains an unpaired surrogate");
+        if (Wire.utf8Size(key) > RpcMessage.MAX_KEY_BYTES)
+            return CompletableFuture.failedFuture(new RejectedException(
+                    "key must be at most " + RpcMessage.MAX_KEY_BYTES + " bytes of UTF-8: " + Wire.utf8Size(key)));
         if (!timeout.isPositive())
             return CompletableFuture.failedFuture(new RejectedException("timeout must be positive: " + timeout));
         long nanos =
                 Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2); // avoids overflow; rejected later
-        return dispatcher.requestOwner(rings.apply(ring), key, payload.clone(), driver.nowNanos() + nanos);
+        return ownerRequests.send(ring, key, payload.clone(), nanos);
     }
 
     /** Like {@link #requestOwner(String, String, byte[], Duration)}, with a timeout of 10 seconds. */

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -23,17 +22,15 @@ import java.util.function.Consumer;
  * handler and {@link RequestDepth} are handled sequentially, and all others in parallel, independently of the listeners.
  */
 final class RpcDispatcher {
-    private static final long RETRY_NANOS = 50_000_000;
-
     private final Driver driver;
     private final KeyedExecutor executor;
-    private final RingHandoff rings;
+    private final RingRegistry rings;
     private final Map<String, Consumer<? super Request>> handlers = new ConcurrentHashMap<>();
     private final RequestBudget outgoing;
     private final RequestBudget incoming;
 
     /** @param bufferBytes see {@link dev.grapevine.stack.ProtocolSettings#bufferBytes} */
-    RpcDispatcher(Driver driver, RingHandoff rings, long bufferBytes) {
+    RpcDispatcher(Driver driver, RingRegistry rings, long bufferBytes) {
         this.outgoing = new RequestBudget(2 * bufferBytes);
         this.incoming = new RequestBudget(2 * bufferBytes);
         this.driver = driver;
@@ -53,26 +50,6 @@ final class RpcDispatcher {
                     handler,
                     RpcException.Reason.valueOf(result.status().name()),
                     new String(result.payload(), StandardCharsets.UTF_8));
-        });
-    }
-
-    /** Sends a request to the current owner of a key, and retries while ownership is moving. */
-    CompletableFuture<Response> requestOwner(Ring ring, String key, byte[] payload, long deadlineNanos) {
-        String owner = ring.owner(key).orElse(null);
-        if (owner == null) return CompletableFuture.failedFuture(new RpcException(ring, key));
-        Duration remaining = Duration.ofNanos(Math.max(1, deadlineNanos - driver.nowNanos()));
-        return request(owner, ring.name(), key, payload, remaining).exceptionallyCompose(error -> {
-            Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-            boolean retryable = cause instanceof RpcException rpcError
-                    && (rpcError.reason() == RpcException.Reason.NOT_OWNER
-                            || rpcError.reason() == RpcException.Reason.MEMBER_GONE
-                            || rpcError.reason() == RpcException.Reason.RESTARTED);
-            if (!retryable || deadlineNanos - driver.nowNanos() < RETRY_NANOS)
-                return CompletableFuture.failedFuture(error);
-            // Async, so that application code never runs on the JDK's shared timeout thread.
-            return driver.<Void>promise()
-                    .completeOnTimeout(null, RETRY_NANOS, NANOSECONDS)
-                    .thenComposeAsync(ignored -> requestOwner(ring, key, payload, deadlineNanos), driver.executor());
         });
     }
 
@@ -141,7 +118,7 @@ final class RpcDispatcher {
         if (driver.nowNanos() - driver.startNanos() >= received.deadlineNanos()) return;
         Request request = new Request(received, driver);
         Ring ring = received.key().isEmpty() ? null : rings.find(received.handler());
-        if (ring != null && !ring.beginRequest(received.key())) {
+        if (!received.key().isEmpty() && (ring == null || !ring.beginRequest(received.key()))) {
             request.rejectNotOwner();
             return;
         }

@@ -36,8 +36,8 @@ public final class RpcException extends RuntimeException {
     }
 
     /** For a key without an owner. */
-    RpcException(Ring ring, String key) {
-        super("key " + key + " has no owner in " + ring);
+    RpcException(String key, String cause) {
+        super("key " + key + " has no owner: " + cause);
         this.reason = Reason.NOT_OWNER;
     }
 

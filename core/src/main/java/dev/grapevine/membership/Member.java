@@ -3,6 +3,7 @@ package dev.grapevine.membership;
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param address its UDP and TCP address
  * @param minProtocol oldest supported version of the native protocol, {@code 1..255}
  * @param maxProtocol newest supported version, {@code minProtocol..255}
+ * @param rings the rings that it takes part in
  */
 public record Member(
         String name,
@@ -25,7 +27,8 @@ public record Member(
         Address address,
         Tags tags,
         int minProtocol,
-        int maxProtocol) {
+        int maxProtocol,
+        List<OpenRing> rings) {
     /** Maximum size in bytes of a name in UTF-8. */
     public static final int MAX_NAME_BYTES = 128;
 
@@ -41,7 +44,21 @@ public record Member(
     private static final long MAX_PLAUSIBLE_GENERATION = 1L << 43; // milliseconds until the year 2248
     private static final long MAX_PLAUSIBLE_STEP = 1L << 20;
 
+    /** Creates a member without rings. */
+    public Member(
+            String name,
+            long generation,
+            long incarnation,
+            Status status,
+            Address address,
+            Tags tags,
+            int minProtocol,
+            int maxProtocol) {
+        this(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, List.of());
+    }
+
     public Member {
+        rings = List.copyOf(rings);
         if (!Wire.isValidUnicode(name))
             throw new IllegalArgumentException("name must not contain an unpaired surrogate");
         int bytes = Wire.utf8Size(name);
@@ -68,7 +85,8 @@ public record Member(
                         && maxProtocol == member.maxProtocol
                         && name.equals(member.name)
                         && address.equals(member.address)
-                        && tags.equals(member.tags);
+                        && tags.equals(member.tags)
+                        && rings.equals(member.rings);
     }
 
     @Override
@@ -87,17 +105,22 @@ public record Member(
     /** Returns a copy with a different status and incarnation. */
     public Member withStatus(Status status, long incarnation) {
         if (status == this.status && incarnation == this.incarnation) return this; // preserves interning
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings);
     }
 
     /** Returns a copy with different tags and incarnation. */
     public Member withTags(Tags tags, long incarnation) {
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings);
+    }
+
+    /** Returns a copy with different rings. */
+    public Member withRings(List<OpenRing> rings) {
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings);
     }
 
     /** Returns a copy with a different address and incarnation. */
     public Member withAddress(Address address, long incarnation) {
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings);
     }
 
     /**
@@ -113,7 +136,7 @@ public record Member(
 
     /** Returns this member as alive in the given generation, with incarnation 0. */
     public Member withGeneration(long generation) {
-        return new Member(name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol);
+        return new Member(name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol, rings);
     }
 
     /**

@@ -10,7 +10,7 @@ public sealed interface MembershipEvent extends Event {
     enum Kind {
         /** A new member. */
         JOINED,
-        /** A live member has new tags, a new address or another protocol range. */
+        /** A live member has new tags or rings, a new address or another protocol range. */
         UPDATED,
         /** The member restarted before it was declared failed. The in-memory state of its old process is gone. */
         RESTARTED,

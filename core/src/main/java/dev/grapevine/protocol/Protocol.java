@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.OpenRing;
 import dev.grapevine.wire.Encodable;
 import java.util.List;
 
@@ -79,6 +80,9 @@ public interface Protocol<M extends Encodable, C> {
 
         /** Give this node a new generation, as if it had restarted. */
         record NewGeneration<M>() implements Effect<M> {}
+
+        /** Replace the rings in this node's member record. */
+        record AnnounceRings<M>(List<OpenRing> rings) implements Effect<M> {}
 
         /** Publish an event to the application. */
         record Publish<M>(Event event) implements Effect<M> {}

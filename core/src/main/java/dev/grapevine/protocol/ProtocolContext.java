@@ -47,6 +47,11 @@ public interface ProtocolContext {
         return isJoining() && !isAwaitingSeeds();
     }
 
+    /** Returns whether this node is excluded from the cluster because another one has its name. */
+    default boolean hasNameConflict() {
+        return false;
+    }
+
     /** Returns the addresses of up to {@code count} distinct random live peers. */
     List<Address> samplePeers(int count);
 

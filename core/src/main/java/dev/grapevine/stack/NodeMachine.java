@@ -11,10 +11,12 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.OpenRing;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.WallClock;
 import dev.grapevine.query.QueryCommand;
+import dev.grapevine.ring.RingCommand;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.state.StateCommand;
@@ -37,7 +39,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -70,8 +71,6 @@ public final class NodeMachine implements Machine {
     private final PacketWriter writer;
     private final NodeStreams streams;
     private final UnaryOperator<Member> interner;
-    private final RandomGenerator
-            samplingRandom; // separate, so that protocols do not disturb membership's random sequence
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
     private final List<TypedMessage> decoded = new ArrayList<>();
     private final Context context = new Context();
@@ -118,7 +117,6 @@ public final class NodeMachine implements Machine {
         streams = new NodeStreams(
                 new StreamReceiver(), writer, envelope, settings.protocols().bufferBytes());
         protocols = new ProtocolDispatcher(settings, random);
-        samplingRandom = random.split();
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
         membership.preferRelays(coordinates::detourNanos);
     }
@@ -232,7 +230,8 @@ public final class NodeMachine implements Machine {
 
     /** Returns whether the command is unavailable during a name conflict. Address changes remain possible. */
     private static boolean needsCluster(Command command) {
-        return !(command instanceof MemberCommand.Join
+        return !(command instanceof RingCommand
+                || command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.Leave
                 || command instanceof Drain.Start
                 || command instanceof MemberCommand.SetAddress
@@ -243,6 +242,7 @@ public final class NodeMachine implements Machine {
     private static boolean needsFullView(Command command) {
         return command instanceof StateCommand
                 || command instanceof QueryCommand
+                || command instanceof RingCommand.Open
                 || command instanceof RpcCommand
                 || command instanceof TopicCommand.CountDeliveries
                 || command instanceof MemberCommand.ForceLeave
@@ -258,6 +258,7 @@ public final class NodeMachine implements Machine {
         }
         if (command instanceof MemberCommand.Leave) leaveCommandId = id;
         toMembership(new Membership.Input.CommandReceived(command));
+        if (command instanceof MemberCommand.SetTags) protocols.onTagsChanged(context);
         switch (command) {
             case MemberCommand.Join join -> {
                 protocols.onSeedsAdded(context);
@@ -484,7 +485,7 @@ public final class NodeMachine implements Machine {
 
         @Override
         public List<Address> samplePeers(int count) {
-            return membership.samplePeers(count, samplingRandom);
+            return membership.samplePeers(count, protocols.samplingRandom());
         }
 
         @Override
@@ -504,6 +505,16 @@ public final class NodeMachine implements Machine {
         @Override
         public void newGeneration() {
             toMembership(new Membership.Input.NewGeneration());
+        }
+
+        @Override
+        public void announceRings(List<OpenRing> rings) {
+            toMembership(new Membership.Input.SetRings(rings));
+        }
+
+        @Override
+        public boolean hasNameConflict() {
+            return membership.conflictingMember() != null;
         }
 
         @Override

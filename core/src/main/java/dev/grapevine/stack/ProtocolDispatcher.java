@@ -11,6 +11,7 @@ import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.OpenRing;
 import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.Protocol.Effect;
@@ -20,6 +21,9 @@ import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryMessage;
 import dev.grapevine.query.QueryProtocol;
+import dev.grapevine.ring.RingCommand;
+import dev.grapevine.ring.RingMessage;
+import dev.grapevine.ring.RingProtocol;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.rpc.RpcProtocol;
@@ -44,6 +48,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +64,8 @@ final class ProtocolDispatcher {
 
         /** Gives this node a new generation. */
         void newGeneration();
+
+        void announceRings(List<OpenRing> rings);
 
         void publish(Event event);
 
@@ -121,6 +128,7 @@ final class ProtocolDispatcher {
                         broadcast.dispatch(
                                 new Input.CommandReceived<>(0, new TreeBroadcast.Broadcast(number, message)), node);
                     case Effect.NewGeneration<M>() -> node.newGeneration();
+                    case Effect.AnnounceRings<M>(List<OpenRing> open) -> node.announceRings(open);
                     case Effect.Publish<M>(Event event) -> node.publish(event);
                     case Effect.Complete<M>(long id, Object result) -> node.complete(id, result);
                     case Effect.Reject<M>(long id, String reason) -> node.reject(id, reason);
@@ -146,10 +154,12 @@ final class ProtocolDispatcher {
     private final Drain drain;
     private final Runner<TopicMessage, TopicCommand> topics;
     private final Runner<StateMessage, StateCommand> state;
+    private final Runner<RingMessage, RingCommand> rings;
     private final Runner<CoordinateMessage, CoordinateCommand> coordinates;
     private final Runner<TreeBroadcast.Message, TreeBroadcast.Broadcast> broadcast;
     private final Runner<SyncMessage, SyncCommand> sync;
     private final @Nullable Runner<?, ?>[] byNumber = new Runner<?, ?>[NUMBER_LIMIT - FIRST_NUMBER];
+    private final RandomGenerator samplingRandom;
     private long nowNanos; // of the latest input
     private boolean stale = true; // whether digest and deadline may have changed
     private long nextDeadlineNanos;
@@ -202,6 +212,14 @@ final class ProtocolDispatcher {
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
         SortedMap<Integer, Drainable> drainables = new TreeMap<>();
         drain = new Drain(drainables);
+        samplingRandom = random.split();
+        rings = new Runner<>(
+                "ring",
+                44,
+                RingMessage.class,
+                RingCommand.class,
+                RingMessage::decode,
+                new RingProtocol(protocols.persistState(), random.split()));
         runners = new Runner<?, ?>[] {
             new Runner<>("rumor", 32, RumorMessage.class, PublishRumor.class, RumorMessage::decode, rumors),
             new Runner<>(
@@ -224,11 +242,17 @@ final class ProtocolDispatcher {
             new Runner<>("drain", 39, DrainMessage.class, Drain.Start.class, DrainMessage::decode, drain),
             this.state,
             broadcast,
-            sync
+            sync,
+            rings
         };
         for (Runner<?, ?> runner : runners) byNumber[runner.number - FIRST_NUMBER] = runner;
         for (Runner<?, ?> runner : runners)
             if (runner.protocol instanceof Drainable drainable) drainables.put(runner.number, drainable);
+    }
+
+    /** Returns the generator for sampling peers, so that protocols do not disturb membership's random sequence. */
+    RandomGenerator samplingRandom() {
+        return samplingRandom;
     }
 
     private @Nullable Runner<?, ?> find(int number) {
@@ -312,13 +336,19 @@ final class ProtocolDispatcher {
         // Joins are by far the most frequent change, and only these protocols need them immediately.
         boolean isJoin = event instanceof MembershipEvent.MemberChanged change && change.before() == null;
         for (Runner<?, ?> runner : runners)
-            if (!isJoin || runner == topics || runner == state || runner == sync)
+            if (!isJoin || runner == topics || runner == state || runner == sync || runner == rings)
                 runner.dispatch(new Input.MembershipChanged<>(event), node);
     }
 
     void onSeedsAdded(NodeContext node) {
         get(InitialSync.class).onSeedsAdded(node);
         tick(sync, node);
+    }
+
+    /** Notes that this node's tags have changed. */
+    void onTagsChanged(NodeContext node) {
+        get(RingProtocol.class).onSelfChanged();
+        tick(rings, node);
     }
 
     void onDigestMismatch(Address peer, NodeContext node) {

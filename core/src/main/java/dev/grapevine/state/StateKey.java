@@ -19,12 +19,6 @@ public record StateKey(String owner, String namespace, String name) implements C
     /** Maximum size in bytes of a key. */
     public static final int MAX_NAME_BYTES = 255;
 
-    /**
-     * The prefix of the node state keys that coordinate ring hand-off. The whole cluster waits for them, so they bypass
-     * flow control.
-     */
-    public static final String RING_PREFIX = "ring/";
-
     public StateKey {
         check("owner", owner, Origin.MAX_NODE_BYTES);
         check("collection name", namespace, MAX_NAMESPACE_BYTES);
@@ -63,11 +57,6 @@ public record StateKey(String owner, String namespace, String name) implements C
     /** Returns whether any node may write this entry. */
     public boolean isShared() {
         return owner.isEmpty();
-    }
-
-    /** Returns whether this is a node state key that starts with {@link #RING_PREFIX}. */
-    public boolean isRingKey() {
-        return !isShared() && name.startsWith(RING_PREFIX);
     }
 
     long hash() {

@@ -39,16 +39,12 @@ final class WriteQueue {
     void submit(long id, StateCommand.Write write) {
         check(write.key(), write.value());
         VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
-        boolean isUrgent = write.key().isRingKey();
-        QueuedWrite queued = isUrgent
-                ? new QueuedWrite(write.key())
-                : enqueue(context == null ? write.key() : new Object(), write.key());
+        QueuedWrite queued = enqueue(context == null ? write.key() : new Object(), write.key());
         queued.ids.add(id);
         queued.value = write.value();
         queued.context = context;
         queued.timestamped = write.timestamped();
-        if (isUrgent) apply(queued);
-        else admit();
+        admit();
     }
 
     void submit(long id, StateCommand.Increment increment) {

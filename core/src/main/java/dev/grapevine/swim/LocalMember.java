@@ -159,7 +159,9 @@ final class LocalMember {
     }
 
     private static boolean hasSameAddressAndTags(Member claim, Member self) {
-        return claim.address().equals(self.address()) && claim.tags().equals(self.tags());
+        return claim.address().equals(self.address())
+                && claim.tags().equals(self.tags())
+                && claim.rings().equals(self.rings());
     }
 
     /** Moves to a generation above {@code generation}. */

@@ -134,6 +134,7 @@ final class MemberList {
         if (before.generation() != after.generation()) return Kind.RESTARTED;
         boolean same = before.address().equals(after.address())
                 && before.tags().equals(after.tags())
+                && before.rings().equals(after.rings())
                 && before.minProtocol() == after.minProtocol()
                 && before.maxProtocol() == after.maxProtocol();
         if (!same) return Kind.UPDATED;
@@ -168,7 +169,9 @@ final class MemberList {
         Member departed = state.member.generation() == left.generation()
                 ? state.member
                 : state.member.withGeneration(left.generation());
-        String reason = left.by().equals(left.name()) ? "graceful leave" : "removed by " + left.by();
+        String reason = left.by().equals(left.name())
+                ? "graceful leave"
+                : left.by().isEmpty() ? "reaped" : "removed by " + left.by();
         markLeft(state, departed, left.incarnation(), left.by(), left.hops(), from.address(), reason);
         context.disseminate(left.forwarded());
     }
@@ -290,20 +293,22 @@ final class MemberList {
         if (state == null || state.member.isLive()) return;
         long seconds = (context.nowNanos - state.sinceNanos()) / 1_000_000_000;
         if (state.member.status() == Status.LEFT) drop(state, "tombstone expired");
-        else remove(state, "failed " + seconds + " s ago");
+        else remove(state, "", "failed " + seconds + " s ago");
     }
 
     /** Forces a failed member to leave: every node then lists it as left. */
     void forceLeave(String name) {
         MemberState state = context.table.state(name);
-        if (state != null && state.member.status() == Status.FAILED) remove(state, "removed by " + context.selfName());
+        if (state != null && state.member.status() == Status.FAILED)
+            remove(state, context.selfName(), "removed by " + context.selfName());
     }
 
-    private void remove(MemberState state, String reason) {
+    /** @param by the node on which an operator asked for it; empty if time has run out, which proves no death */
+    private void remove(MemberState state, String by, String reason) {
         Member member = state.member;
         long incarnation = Math.min(Member.MAX_INCARNATION, member.incarnation() + 1);
-        markLeft(state, member, incarnation, context.selfName(), 0, null, reason);
-        context.disseminate(new Update.Left(member.name(), member.generation(), incarnation, context.selfName(), 0));
+        markLeft(state, member, incarnation, by, 0, null, reason);
+        context.disseminate(new Update.Left(member.name(), member.generation(), incarnation, by, 0));
     }
 
     /** Drops every member but this node. */

@@ -6,6 +6,7 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.OpenRing;
 import dev.grapevine.membership.Tags;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +46,9 @@ public final class Membership {
 
         /** Gives this node a new generation. */
         record NewGeneration() implements Input {}
+
+        /** Replaces the rings in this node's record. */
+        record SetRings(List<OpenRing> rings) implements Input {}
 
         /** This process was paused or starved for this long. */
         record Paused(long pauseNanos) implements Input {}
@@ -138,6 +142,7 @@ public final class Membership {
             case Input.Resolved(String host, int port, List<Address> addresses) ->
                 seeds.onResolved(host, port, addresses);
             case Input.NewGeneration() -> self.supersede(context.self.member.generation());
+            case Input.SetRings(List<OpenRing> rings) -> setRings(rings);
             case Input.Paused(long pauseNanos) -> onPause(pauseNanos);
             case Input.Tick() -> {}
         }
@@ -218,6 +223,11 @@ public final class Membership {
                 }
             }
         }
+    }
+
+    private void setRings(List<OpenRing> rings) {
+        Member member = context.self.member;
+        if (!leaving) self.announce(member.supersede(member.incarnation()).withRings(rings));
     }
 
     private void changeSelf(Address address, Tags tags) {

@@ -2,6 +2,7 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.OpenRing;
 import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
@@ -28,6 +29,8 @@ final class MessageCodec {
 
     private static final Address ADDRESS = Address.loopback(1);
     private static final Member MEMBER = new Member("-", 0, 0, Status.ALIVE, ADDRESS, Tags.NONE, 1, 1);
+    private static final OpenRing RING = new OpenRing(0, 0, 0);
+    private static final int HAS_RINGS = 0x80; // in a member's status byte
     private static final FailureReport REPORT = new FailureReport("", List.of(), List.of(), 0, 0);
     private static final FailureReport.Probe PROBE = new FailureReport.Probe(ProbeType.UDP, ProbeResult.ACK, 0);
     private static final int[] NONE = {};
@@ -116,7 +119,11 @@ final class MessageCodec {
                         f.u8(hops));
             case Update.Left(String name, long generation, long incarnation, String by, int hops) ->
                 new Update.Left(
-                        name(name, f), generation(generation, f), incarnation(incarnation, f), name(by, f), f.u8(hops));
+                        name(name, f),
+                        generation(generation, f),
+                        incarnation(incarnation, f),
+                        f.string(by, 0, Member.MAX_NAME_BYTES),
+                        f.u8(hops));
             case Announce(int sequence, long from, long to, Kind kind, List<Member> members, List<Member> others) ->
                 new Announce(
                         sequence(sequence, f),
@@ -174,7 +181,9 @@ final class MessageCodec {
     }
 
     private static Member member(Member member, Fields f, UnaryOperator<Member> onMember) {
-        Status status = f.enumValue(member.status(), STATUSES);
+        int flags = f.u8(member.status().ordinal() | (member.rings().isEmpty() ? 0 : HAS_RINGS));
+        f.check((flags & ~HAS_RINGS) < STATUSES.size());
+        Status status = STATUSES.get(flags & ~HAS_RINGS);
         String name = name(member.name(), f);
         long generation = generation(member.generation(), f);
         long incarnation = incarnation(member.incarnation(), f);
@@ -182,8 +191,19 @@ final class MessageCodec {
         int min = f.u8(member.minProtocol(), 1, 255);
         int max = f.u8(member.maxProtocol(), min, 255);
         Tags tags = member.tags().visitFields(f);
+        List<OpenRing> rings = (flags & HAS_RINGS) == 0
+                ? List.of()
+                : f.list(member.rings(), OpenRing.MAX_PER_MEMBER, 8, RING, MessageCodec::ring);
         if (!f.isReading()) return member;
-        return onMember.apply(new Member(name, generation, incarnation, status, address, tags, min, max));
+        f.check(rings.isEmpty() == ((flags & HAS_RINGS) == 0));
+        return onMember.apply(new Member(name, generation, incarnation, status, address, tags, min, max, rings));
+    }
+
+    private static OpenRing ring(OpenRing ring, Fields f) {
+        return new OpenRing(
+                f.u48(ring.id()),
+                f.varint(ring.expected(), 0, OpenRing.MAX_EXPECTED),
+                f.varint(ring.weight(), 0, OpenRing.MAX_WEIGHT));
     }
 
     private static List<Member> members(List<Member> members, Fields f, UnaryOperator<Member> onMember) {

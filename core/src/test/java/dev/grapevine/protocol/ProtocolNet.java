@@ -558,6 +558,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
             case Effect.Broadcast<M>(M message) -> {
                 for (Address to : node.snapshot().livePeers()) send(node, index(to), message, false);
             }
+            case Effect.AnnounceRings<M> rings -> throw new AssertionError("rings are tested on the testkit");
             case Effect.NewGeneration<M>() -> throw new AssertionError("no test needs a new generation");
             case Effect.Publish<M>(Event event) -> {
                 events.add(new Published(node.index, nowNanos, event));

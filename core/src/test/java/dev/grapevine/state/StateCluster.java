@@ -355,6 +355,7 @@ final class StateCluster {
                 byte[] encoded = ((Encoded) message).bytes();
                 for (int to = 0; to < nodes.length; to++) if (to != node) transmit(node, to, encoded, false);
             }
+            case Effect.AnnounceRings<StateMessage> rings -> throw new AssertionError("state has no rings");
             case Effect.NewGeneration<StateMessage>() -> throw new AssertionError("no test needs a new generation");
             case Effect.Publish<StateMessage>(Event event) -> published(node, (StateEvent) event);
             case Effect.Complete<StateMessage>(long commandId, Object result) -> {

@@ -20,12 +20,12 @@ import java.util.function.Consumer;
  * {@link Ring} assigns each job to a member, and an LWW map records each job's last run.
  * <ul>
  * <li>Without failures, including during graceful joins and leaves, each run happens exactly once.
- * <li>A hand-off waits for a running job; a leaving member waits up to a minute. This also delays the hand-off of other
- *     jobs, so keep runs short.
+ * <li>A hand-off waits for a running job; a leaving member waits up to a minute. This also delays the hand-off of that
+ *     member's other jobs, so keep runs short.
  * <li>A new member runs jobs only after its initial sync.
- * <li>A run that throws is not retried.
- * <li>A member that crashes, is partitioned or pauses is replaced after some seconds, which delays its jobs. A run that
- *     it made shortly before, or while partitioned, may be repeated.
+ * <li>A run that throws, even an {@link Error}, is not retried and stops no other.
+ * <li>A member that crashes, is partitioned or pauses is replaced within six seconds, which delays its jobs. A run that
+ *     it started before its lease ended may be repeated, under a higher fencing token.
  * <li>A run that is missed until the next one is due is skipped.
  * <li>An owner whose clock is ahead runs jobs early. Once the clock is corrected, they run again on schedule.
  * <li>Without a quorum, nothing runs.
@@ -34,7 +34,15 @@ import java.util.function.Consumer;
  * <p>Jobs should therefore be idempotent, for example through a unique key in your database.
  */
 public final class Scheduler {
-    private record Job(Duration period, Consumer<Instant> work) {}
+    /**
+     * One run of a job.
+     *
+     * @param due its scheduled time
+     * @param fencingToken pass it with every write, so that the database can reject those of a former owner
+     */
+    public record Run(Instant due, long fencingToken) {}
+
+    private record Job(Duration period, Consumer<Run> work) {}
 
     private final Ring ring;
     private final LwwMap lastRuns;
@@ -59,12 +67,8 @@ public final class Scheduler {
         });
     }
 
-    /**
-     * Registers a job. Call this on every member.
-     *
-     * @param work receives the scheduled time of the run
-     */
-    public Scheduler every(Duration period, String name, Consumer<Instant> work) {
+    /** Registers a job. Call this on every member. */
+    public Scheduler every(Duration period, String name, Consumer<Run> work) {
         jobs.put(name, new Job(period, work));
         return this;
     }
@@ -77,8 +81,9 @@ public final class Scheduler {
                     synced.newIncompleteFuture(); // unlike a plain future, it also works in the testkit's virtual time
             running.put(name, finished); // before the ownership check, so that a concurrent revocation sees this run
             try {
-                if (ring.owns(name)) runIfDue(name, job, now);
-            } catch (RuntimeException e) { // an exception would cancel the timer while this member keeps its jobs
+                ring.fencingToken(name).ifPresent(token -> runIfDue(name, job, now, token));
+            } catch (Throwable e) {
+                // Even an Error would cancel the timer, while this member keeps its jobs.
                 System.err.println("job " + name + " failed: " + e);
             } finally {
                 finished.complete(null);
@@ -86,7 +91,7 @@ public final class Scheduler {
         });
     }
 
-    private void runIfDue(String name, Job job, Instant now) {
+    private void runIfDue(String name, Job job, Instant now, long fencingToken) {
         long period = job.period().toMillis();
         Instant due = Instant.ofEpochMilli(now.toEpochMilli() / period * period);
         Instant last = lastRuns.getString(name).map(Instant::parse).orElse(Instant.MIN);
@@ -96,10 +101,10 @@ public final class Scheduler {
         recorded = lastRuns.put(name, due.toString())
                 .thenCompose(WriteResult::replicatedToAll)
                 .completeOnTimeout(null, 5, TimeUnit.SECONDS);
-        job.work().accept(due);
+        job.work().accept(new Run(due, fencingToken));
     }
 
-    /** Runs five jobs on three members in one process for ten seconds. */
+    /** Runs five jobs on three members in one process for fifteen seconds. */
     public static void main(String[] arguments) throws InterruptedException {
         try (Grapevine a = Grapevine.start("a");
                 Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port());
@@ -112,11 +117,12 @@ public final class Scheduler {
                     scheduler.every(
                             Duration.ofSeconds(2),
                             job,
-                            due -> System.out.println(due + " " + job + " runs on " + node.name()));
+                            run -> System.out.println(run.due() + " " + job + " runs on " + node.name()
+                                    + " with fencing token " + run.fencingToken()));
                 }
                 timer.scheduleAtFixedRate(() -> scheduler.tick(Instant.now()), 0, 1, TimeUnit.SECONDS);
             }
-            Thread.sleep(10_000);
+            Thread.sleep(15_000);
         }
     }
 }

@@ -18,6 +18,7 @@ import java.util.TreeMap;
 /** The scheduler's guarantees, with and without faults. For more seeds: {@code -Dgrapevine.seeds=10000}. */
 class SchedulerTest {
     private static final int MEMBERS = 5;
+    private static final int COLD_START_SECONDS = 5; // a ring waits out one lease
     private static final int MAX_DELAY_SECONDS = 15; // maximum failover time
 
     /**
@@ -32,6 +33,7 @@ class SchedulerTest {
         final SimulatedCluster cluster;
         final Deployment<Scheduler> schedulers;
         final Map<String, List<Run>> runs = new TreeMap<>();
+        final Map<String, Long> tokens = new TreeMap<>();
         int paused = -1;
 
         Jobs(SimulatedCluster cluster) {
@@ -40,15 +42,18 @@ class SchedulerTest {
                 Scheduler scheduler = new Scheduler(node, MEMBERS);
                 for (int period = 17; period < 24; period++) {
                     String job = "every-" + period;
-                    scheduler.every(Duration.ofSeconds(period), job, due -> ran(job, due.getEpochSecond(), node));
+                    scheduler.every(Duration.ofSeconds(period), job, run -> ran(job, run, node));
                 }
                 return scheduler;
             });
-            advance(3);
+            advance(COLD_START_SECONDS);
         }
 
-        private void ran(String job, long due, Grapevine node) {
-            runs.computeIfAbsent(job + " at " + due, run -> new ArrayList<>()).add(new Run(node.name(), now() - due));
+        private void ran(String job, Scheduler.Run run, Grapevine node) {
+            long due = run.due().getEpochSecond();
+            assertThat(run.fencingToken()).isGreaterThanOrEqualTo(tokens.getOrDefault(job, 1L));
+            tokens.put(job, run.fencingToken());
+            runs.computeIfAbsent(job + " at " + due, key -> new ArrayList<>()).add(new Run(node.name(), now() - due));
         }
 
         long now() {
@@ -136,7 +141,7 @@ class SchedulerTest {
             }
             return scheduler;
         });
-        tickAll(cluster, schedulers, 3);
+        tickAll(cluster, schedulers, COLD_START_SECONDS);
         cluster.add();
         tickAll(cluster, schedulers, 15);
         assertThat(runs).hasSize(26).doesNotHaveDuplicates();
@@ -144,9 +149,9 @@ class SchedulerTest {
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aMemberWithQueuedWritesRepeatsNoRun(SimulatedCluster cluster) {
-        List<Instant> runs = new ArrayList<>();
+        List<Scheduler.Run> runs = new ArrayList<>();
         Scheduler scheduler = new Scheduler(cluster.node(0), 1).every(Duration.ofDays(1), "job", runs::add);
-        cluster.runFor(Duration.ofSeconds(3));
+        cluster.runFor(Duration.ofSeconds(COLD_START_SECONDS));
         LwwMap other = cluster.node(0).state().lwwMap("other");
         for (int i = 0; i < 2_000; i++) other.put("key-" + i, "");
         scheduler.tick(Instant.EPOCH);
@@ -161,9 +166,10 @@ class SchedulerTest {
         for (String job : List.of("a", "b"))
             schedulers.on(cluster.node(0)).every(Duration.ofDays(1), job, due -> {
                 runs.add(job);
+                if (job.equals("a")) throw new StackOverflowError("this test breaks the job on purpose");
                 throw new IllegalStateException("this test breaks the job on purpose");
             });
-        tickAll(cluster, schedulers, 3);
+        tickAll(cluster, schedulers, COLD_START_SECONDS);
         assertThat(runs).containsExactlyInAnyOrder("a", "b");
     }
 

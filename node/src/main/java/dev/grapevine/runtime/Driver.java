@@ -29,13 +29,11 @@ public interface Driver extends AutoCloseable {
     /** Returns the driver's monotonic clock, in nanoseconds. */
     long nowNanos();
 
-    /**
-     * Returns whether the machine's next deadline is more than {@code nanos} in the past, which indicates a pause that
-     * it has not been told about yet.
-     */
-    default boolean isOverdue(long nanos) {
-        return false;
-    }
+    /** Returns the time that the machine would be given now: nanoseconds since its start, on its host's monotonic clock. */
+    long machineNanos();
+
+    /** Returns the host's wall clock, in epoch milliseconds. */
+    long epochMillis();
 
     /** Converts a machine timestamp to wall-clock time. */
     Instant instant(long machineNanos);

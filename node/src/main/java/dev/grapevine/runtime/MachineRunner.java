@@ -46,7 +46,6 @@ final class MachineRunner implements LoopHandler {
     private long reportedNanos; // pauses are reported up to this time
     private long reportedPauseNanos; // the event loop's total pause time already reported
     private long backoffUntilNanos = Long.MIN_VALUE; // backoff after an exception: no tick before this time
-    private volatile long dueNanos = Long.MAX_VALUE;
     private long lastCommandId;
     private boolean open = true;
 
@@ -87,11 +86,6 @@ final class MachineRunner implements LoopHandler {
 
     long startNanos() {
         return startNanos;
-    }
-
-    /** Returns the machine's next deadline. Thread-safe. */
-    long dueNanos() {
-        return dueNanos;
     }
 
     void start() throws IOException {
@@ -222,7 +216,6 @@ final class MachineRunner implements LoopHandler {
         if (!open) return;
         long next = machine.nextDeadlineNanos();
         long at = next >= Long.MAX_VALUE - startNanos ? Long.MAX_VALUE : startNanos + next;
-        if (dueNanos != at) dueNanos = at;
         loop.deadlines().set(alarm, at == Long.MAX_VALUE ? at : Math.max(at, backoffUntilNanos));
     }
 

@@ -67,8 +67,13 @@ public final class SocketDriver implements Driver {
     }
 
     @Override
-    public boolean isOverdue(long nanos) {
-        return runner.dueNanos() < loop.nowNanos() - nanos;
+    public long machineNanos() {
+        return loop.nowNanos() - startNanos();
+    }
+
+    @Override
+    public long epochMillis() {
+        return loop.epochMillis();
     }
 
     @Override

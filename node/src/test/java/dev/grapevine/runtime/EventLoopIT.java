@@ -28,10 +28,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.random.RandomGeneratorFactory;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -289,25 +287,6 @@ class EventLoopIT {
                 .hasCauseInstanceOf(RejectedException.class)
                 .hasMessageContaining("hogged");
         assertThat(driver.count(Counter.PAUSED_NANOS)).isGreaterThan(100_000_000);
-    }
-
-    @Test
-    void otherThreadsKnowOfAPauseBeforeTheMachineDoes() throws Exception {
-        AtomicReference<@Nullable SocketDriver> driver = new AtomicReference<>();
-        CompletableFuture<Boolean> overdue = new CompletableFuture<>();
-        ScriptedMachine machine = new ScriptedMachine((input, effects) -> {
-            SocketDriver known = driver.get();
-            if (known != null && input instanceof Input.Paused(long lost) && lost >= 300_000_000)
-                overdue.complete(known.isOverdue(100_000_000));
-        });
-        SocketDriver paused = start(machine, settings());
-        SocketDriver hog = start(new ScriptedMachine(), settings());
-        driver.set(paused);
-        paused.command(new ScriptedMachine.Perform(List.of(), 1_000_000_000)).get();
-        hog.command(new ScriptedMachine.BusyWait(1_500_000_000));
-        assertThat(overdue.get(10, TimeUnit.SECONDS)).isTrue();
-        paused.command(new ScriptedMachine.Perform(List.of(), 60_000_000_000L)).get();
-        assertThat(paused.read(() -> paused.isOverdue(100_000_000))).isFalse();
     }
 
     @Test

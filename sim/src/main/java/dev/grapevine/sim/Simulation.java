@@ -278,6 +278,11 @@ public final class Simulation {
         driver.scheduleTick(host);
     }
 
+    /** Returns the nanoseconds since a host's machine started, on the host's monotonic clock. */
+    public long machineNanos(Host host) {
+        return host.clock.localNanos(nowNanos);
+    }
+
     /** Returns a host's wall-clock time in epoch milliseconds. */
     public long epochMillis(Host host) {
         return driver.wallMillis(host);

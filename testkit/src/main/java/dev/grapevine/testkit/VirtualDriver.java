@@ -78,6 +78,16 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     }
 
     @Override
+    public long machineNanos() {
+        return simulation.machineNanos(host);
+    }
+
+    @Override
+    public long epochMillis() {
+        return simulation.epochMillis(host);
+    }
+
+    @Override
     public Instant instant(long machineNanos) {
         long ageNanos = simulation.nowNanos() - startNanos - machineNanos;
         return Instant.ofEpochMilli(simulation.epochMillis(host)).minusNanos(ageNanos);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Recovery after the command queue was full and rejected commands and reads. */
 class FullQueueTest {
@@ -58,25 +59,18 @@ class FullQueueTest {
     void keysMoveWhenTheQueueHasRoomAgain(SimulatedCluster cluster) {
         Ring overloaded = addOverloaded(cluster).ring("r");
         Ring other = cluster.node(0).ring("r");
-        cluster.node(1).ring("r");
         cluster.runFor(SETTLE_TIME);
         isFull = true;
-        cluster.node(1).close();
+        Ring joiner = cluster.node(1).ring("r");
         cluster.runFor(SETTLE_TIME);
-        assertThat(other.isStable()).isFalse();
+        assertThat(joiner.isStable()).isFalse();
         isFull = false;
         cluster.runFor(Duration.ofSeconds(2));
-        assertThat(KEYS).allMatch(key -> overloaded.owns(key) != other.owns(key));
-    }
-
-    @GrapevineTest(nodes = 1, seeds = 1)
-    void aMemberThatLearnsOfARingWhileOverloadedVotesLater(SimulatedCluster cluster) {
-        addOverloaded(cluster);
-        isFull = true;
-        Ring ring = cluster.node(0).ring("r");
-        cluster.runFor(SETTLE_TIME);
-        isFull = false;
-        cluster.eventually("it settles", Duration.ofSeconds(2), ring::isStable);
+        assertThat(KEYS)
+                .allMatch(key -> Stream.of(overloaded, other, joiner)
+                                .filter(ring -> ring.owns(key))
+                                .count()
+                        == 1);
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)

@@ -6,11 +6,9 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Status;
-import dev.grapevine.membership.Tags;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -48,12 +46,6 @@ class HandoffTest {
         cluster.runFor(Duration.ofSeconds(5));
         assertThat(events).containsExactly("released", "assigned");
         assertThat(cluster.node(0).ring("r").owns(key)).isFalse();
-    }
-
-    @GrapevineTest(nodes = 3, seeds = 3)
-    void aNodeWhoseTagsHaveNoRoomForAWeightHandsOffToo(SimulatedCluster cluster) {
-        cluster.node(0).setTags(Map.of("long", "x".repeat(Tags.MAX_BYTES - 10))).join();
-        aLeavingNodeHandsOffFirst(cluster);
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
@@ -104,7 +96,7 @@ class HandoffTest {
     void aListenerMayCloseItsNode(SimulatedCluster cluster) {
         keyOfFirstNode(cluster);
         cluster.node(0).ring("r").onRevoked(keys -> cluster.node(0).close());
-        cluster.add();
+        cluster.add().ring("r").quorum(3);
         cluster.runFor(Duration.ofSeconds(10));
         assertThat(cluster.node(1).member("node-0").orElseThrow().status()).isEqualTo(Status.LEFT);
     }
@@ -146,18 +138,6 @@ class HandoffTest {
         assertThat(events).containsExactly("lost true");
     }
 
-    @GrapevineTest(nodes = 3, seeds = 2)
-    void aRingIsNotStableWhileViewsDiffer(SimulatedCluster cluster) {
-        keyOfFirstNode(cluster);
-        assertThat(cluster.node(0).ring("r").isStable()).isTrue();
-        long generation = cluster.node(1).member("node-1").orElseThrow().generation();
-        cluster.node(1).state().nodeState().put("ring/", generation + " abc released uses");
-        cluster.eventually(
-                "the ring is unstable",
-                Duration.ofSeconds(2),
-                () -> !cluster.node(0).ring("r").isStable());
-    }
-
     @GrapevineTest(nodes = 3, seeds = 1)
     void keysMoveDespiteAWriteBacklog(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
@@ -165,7 +145,7 @@ class HandoffTest {
         for (int i = 0; i < 9_000; i++) cluster.node(1).state().lwwMap("load").put("key-" + i, new byte[1_000]);
         cluster.runFor(Duration.ofSeconds(1));
         cluster.node(0).close();
-        cluster.eventually("the key has its next owner", Duration.ofSeconds(30), () -> !events.isEmpty());
+        cluster.eventually("the key has its next owner", Duration.ofSeconds(1), () -> !events.isEmpty());
     }
 
     /** The member's refutation overtakes its join. */

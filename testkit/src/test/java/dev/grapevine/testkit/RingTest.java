@@ -42,13 +42,23 @@ class RingTest {
         cluster.eventually("each key has the owner that all name", TIMEOUT, () -> allOwned(cluster));
     }
 
+    private static void openAll(SimulatedCluster cluster) {
+        cluster.deploy(RingTest::ring);
+        cluster.eventually(
+                "all have their keys",
+                TIMEOUT,
+                () -> cluster.nodes().stream().allMatch(node -> ring(node).isStable()));
+        awaitOwned(cluster);
+    }
+
     private static void joinAll(SimulatedCluster cluster) {
         cluster.deploy(node -> ring(node).quorum(5));
         awaitOwned(cluster);
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
-    void allNodesNameTheSameOwnerAtOnce(SimulatedCluster cluster) {
+    void allNodesNameTheSameOwner(SimulatedCluster cluster) {
+        openAll(cluster);
         Set<String> owners = new HashSet<>();
         for (String key : KEYS) {
             String owner = ring(cluster.node(0)).owner(key).orElseThrow();
@@ -65,11 +75,19 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
-    void oneRingIsEnoughForItsNodeToOwnItsShare(SimulatedCluster cluster) {
-        Ring only = ring(cluster.node(0));
-        cluster.eventually("it settles", TIMEOUT, only::isStable);
-        assertThat(KEYS)
-                .allMatch(key -> only.owns(key) == only.owner(key).orElseThrow().equals("node-0"));
+    void onlyMembersThatOpenedTheRingTakePart(SimulatedCluster cluster) {
+        for (int i = 0; i < 2; i++) {
+            ring(cluster.node(i));
+            cluster.node(i).rpc().onRequest("jobs", request -> {});
+        }
+        for (String key : KEYS)
+            assertThat(cluster.node(4)
+                            .rpc()
+                            .requestOwner("jobs", key, "")
+                            .join()
+                            .member())
+                    .isEqualTo(ring(cluster.node(0)).owner(key).orElseThrow());
+        assertThat(ring(cluster.node(0)).owners("a", 5)).containsExactlyInAnyOrder("node-0", "node-1");
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
@@ -128,11 +146,15 @@ class RingTest {
                                 && !List.of("node-0", "node-1")
                                         .contains(ownersOf(cluster, key).getFirst())));
         assertThat(ring(cluster.node(0)).owner("key-1")).isEmpty();
+        cluster.node(0).rpc().onRequest("jobs", request -> {});
+        cluster.node(1).rpc().onRequest("jobs", request -> {});
+        cluster.eventually("it has noticed", TIMEOUT, () -> cluster.node(0).liveMembers() == 2);
+        String reason =
+                "ring jobs is unavailable: no quorum: 3 members are needed and 2 can be reached; missing: node-2, node-3, node-4";
         assertThatThrownBy(() ->
                         cluster.node(0).rpc().requestOwner("jobs", "key-1", "").join())
-                .hasMessageContaining("has no owner");
-        assertThat(ring(cluster.node(0)).configWarning())
-                .contains("ring jobs has no quorum: it needs 3 members and this node sees 2");
+                .hasMessageContaining("key key-1 has no owner: " + reason);
+        assertThat(ring(cluster.node(0)).unavailableReason()).contains(reason);
         split.heal();
         awaitOwned(cluster);
     }
@@ -179,6 +201,116 @@ class RingTest {
                 cluster.node(sender).rpc().requestOwner("jobs", "a", "").join().member();
         assertThat(next).isNotEqualTo(owner);
         assertThat(ownersOf(cluster, "a")).containsExactly(next);
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 2)
+    void aRequestThatMayHaveBeenHandledIsNotReportedAsRejected(SimulatedCluster cluster) {
+        int[] handled = {0};
+        cluster.deploy(node -> node.rpc().onRequest("jobs", request -> {
+            if (handled[0]++ == 0) cluster.partition(0, 1); // before the response is sent
+        }));
+        joinAll(cluster);
+        String key =
+                KEYS.stream().filter(ring(cluster.node(4))::owns).findFirst().orElseThrow();
+        assertThatThrownBy(() -> cluster.node(0)
+                        .rpc()
+                        .requestOwner("jobs", key, "pay", Duration.ofMinutes(1))
+                        .join())
+                .cause()
+                .isInstanceOfSatisfying(
+                        RpcException.class,
+                        error -> assertThat(error.reason()).isEqualTo(RpcException.Reason.MEMBER_GONE));
+        assertThat(handled[0]).isEqualTo(1);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aNodeThatHasNotJoinedOwnsNothing(SimulatedCluster cluster) {
+        openAll(cluster);
+        Fault late = cluster.partition(0, 1, 2);
+        Ring newcomer = ring(cluster.add());
+        cluster.always("it owns nothing", Duration.ofSeconds(15), () -> !newcomer.owns("a") && !newcomer.isStable());
+        assertThat(newcomer.owner("a")).isEmpty();
+        assertThat(newcomer.unavailableReason())
+                .contains("ring jobs is unavailable: this node has not joined the cluster yet");
+        late.heal();
+        cluster.always(
+                "one owner at most",
+                TIMEOUT,
+                () -> KEYS.stream()
+                        .limit(20)
+                        .allMatch(key -> ownersOf(cluster, key).size() <= 1));
+        assertThat(KEYS).anyMatch(newcomer::owns);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aNodeWhoseSeedsAreAllDownOwnsEverythingAfterTheColdStartTimeout(SimulatedCluster cluster) {
+        cluster.crash(1);
+        cluster.restart(0);
+        Ring ring = ring(cluster.node(0));
+        cluster.eventually(
+                "it owns all", Duration.ofSeconds(22), () -> KEYS.stream().allMatch(ring::owns));
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 2)
+    void withoutAQuorumBothSidesOfAPartitionOwnAllKeysAndSaySo(SimulatedCluster cluster) {
+        openAll(cluster);
+        Ring ring = ring(cluster.node(0));
+        Fault split = cluster.partition(0, 1);
+        cluster.eventually(
+                "each side owns all",
+                TIMEOUT,
+                () -> KEYS.stream().allMatch(key -> ownersOf(cluster, key).size() == 2));
+        assertThat(ring.isExclusive()).isFalse();
+        assertThat(KEYS).allMatch(key -> ring.fencingToken(key).isEmpty());
+        assertThat(ring.configWarning())
+                .contains(
+                        "ring jobs has no quorum, so keys have a second owner if one of these failed members is only partitioned: node-2, node-3");
+        split.heal();
+        awaitOwned(cluster);
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 8)
+    void withoutAQuorumHandOffsAreOrderedWhileMembersSeeEachOther(SimulatedCluster cluster) {
+        openAll(cluster);
+        for (int step = 0; step < 12; step++) {
+            Grapevine node =
+                    cluster.up().get(1 + cluster.random().nextInt(cluster.up().size() - 1));
+            switch (cluster.random().nextInt(cluster.up().size() > 3 ? 4 : 3)) {
+                case 0 -> cluster.add();
+                case 1, 2 -> node.setTags(Map.of("weight", "" + cluster.random().nextInt(4)));
+                default -> cluster.after(Duration.ZERO, node::close);
+            }
+            cluster.always(
+                    "one owner at most",
+                    Duration.ofMillis(1 + cluster.random().nextInt(300)),
+                    () -> KEYS.stream()
+                            .limit(20)
+                            .allMatch(key -> ownersOf(cluster, key).size() <= 1));
+        }
+        awaitOwned(cluster);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void keysMoveWithinASecondWhileTheJoinerStillReceivesState(SimulatedCluster cluster) {
+        openAll(cluster);
+        for (int i = 0; i < 3_000; i++) cluster.node(i % 3).state().lwwMap("m").put("k" + i, new byte[1_000]);
+        cluster.runFor(Duration.ofSeconds(10));
+        Grapevine joiner = cluster.add();
+        cluster.eventually(
+                "it has its keys", Duration.ofSeconds(1), () -> ring(joiner).isStable() && allOwned(cluster));
+        assertThat(joiner.state().lwwMap("m").keys()).hasSizeLessThan(3_000);
+    }
+
+    @GrapevineTest(nodes = 9, seeds = 1)
+    void theSuccessorOfAKeyWasOneOfItsReplicas(SimulatedCluster cluster) {
+        for (int i = 0; i < 9; i++) cluster.node(i).setTags(Map.of("zone", "z" + i % 3));
+        openAll(cluster);
+        Ring ring = ring(cluster.node(0));
+        List<List<String>> replicas =
+                KEYS.stream().map(key -> ring.owners(key, 2)).toList();
+        cluster.crash(8);
+        awaitOwned(cluster);
+        for (int i = 0; i < KEYS.size(); i++) assertThat(replicas.get(i)).containsAll(ownersOf(cluster, KEYS.get(i)));
     }
 
     @GrapevineTest(nodes = 2, seeds = 2)

@@ -436,6 +436,7 @@ public final class TopicCluster {
             }
             case Effect.Broadcast<TopicMessage> unexpected ->
                 throw new IllegalStateException("topics have their own trees");
+            case Effect.AnnounceRings<TopicMessage> rings -> throw new AssertionError("topics have no rings");
             case Effect.NewGeneration<TopicMessage> unexpected ->
                 throw new IllegalStateException("topics need no new generation");
             case Effect.Complete<TopicMessage> complete -> accepted++;

@@ -1,15 +1,15 @@
-package dev.grapevine;
+package dev.grapevine.ring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.OwnerTable.Participant;
+import dev.grapevine.ring.OwnerTable.Participant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 class OwnerTableTest {
@@ -21,15 +21,13 @@ class OwnerTableTest {
 
     private static int moved(OwnerTable before, OwnerTable after) {
         int moved = 0;
-        for (int slot = 0; slot < OwnerTable.SLOTS; slot++)
-            if (!before.owner(slot).equals(after.owner(slot))) moved++;
+        for (int slot = 0; slot < Slots.COUNT; slot++) if (!before.owner(slot).equals(after.owner(slot))) moved++;
         return moved;
     }
 
     private static int slots(OwnerTable table, String name) {
         int slots = 0;
-        for (int slot = 0; slot < OwnerTable.SLOTS; slot++)
-            if (table.owner(slot).equals(Optional.of(name))) slots++;
+        for (int slot = 0; slot < Slots.COUNT; slot++) if (table.owner(slot).equals(Optional.of(name))) slots++;
         return slots;
     }
 
@@ -54,7 +52,7 @@ class OwnerTableTest {
         OwnerTable before = new OwnerTable(ten);
         OwnerTable after = new OwnerTable(equalParticipants(11));
         assertThat(moved(before, after)).isEqualTo(slots(after, "node-10"));
-        assertThat(moved(before, after) * 11.0 / OwnerTable.SLOTS).isBetween(0.95, 1.05);
+        assertThat(moved(before, after) * 11.0 / Slots.COUNT).isBetween(0.95, 1.05);
         OwnerTable less = new OwnerTable(ten.subList(0, 9));
         assertThat(moved(before, less)).isEqualTo(slots(before, "node-9"));
     }
@@ -62,11 +60,11 @@ class OwnerTableTest {
     @Test
     void sharesFollowTheWeights() {
         OwnerTable table = new OwnerTable(List.of(new Participant("a", 1, ""), new Participant("b", 3, "")));
-        assertThat(slots(table, "b") / (double) OwnerTable.SLOTS).isBetween(0.74, 0.76);
+        assertThat(slots(table, "b") / (double) Slots.COUNT).isBetween(0.74, 0.76);
     }
 
     @Test
-    void replicasGoToDifferentZonesFirst() {
+    void replicasAreTheOwnerItsSuccessorAndThenOtherZones() {
         OwnerTable table = new OwnerTable(equalParticipants(9));
         Map<String, String> zones = new HashMap<>();
         table.participants().forEach(participant -> zones.put(participant.name(), participant.zone()));
@@ -74,9 +72,32 @@ class OwnerTableTest {
             List<String> owners = table.owners(slot, 4);
             assertThat(owners).hasSize(4).doesNotHaveDuplicates();
             assertThat(table.owner(slot)).contains(owners.getFirst());
-            assertThat(new HashSet<>(
-                            owners.subList(0, 3).stream().map(zones::get).toList()))
-                    .hasSize(3);
+            assertThat(owners.stream().map(zones::get).distinct()).hasSize(3);
+            assertThat(zones.get(owners.get(2))).isNotIn(zones.get(owners.get(0)), zones.get(owners.get(1)));
+            assertThat(without(table, member -> member.name().equals(owners.getFirst()))
+                            .owner(slot))
+                    .contains(owners.get(1));
+            assertThat(without(table, member -> member.zone().equals(zones.get(owners.getFirst())))
+                            .owner(slot)
+                            .orElseThrow())
+                    .isIn(owners.subList(1, 3));
+        }
+    }
+
+    private static OwnerTable without(OwnerTable table, Predicate<Participant> failed) {
+        return new OwnerTable(
+                table.participants().stream().filter(failed.negate()).toList());
+    }
+
+    @Test
+    void aMembersSlotsAreThoseThatNameItAsOwner() {
+        OwnerTable table = new OwnerTable(
+                List.of(new Participant("a", 1, ""), new Participant("b", 3, ""), new Participant("c", 1, "")));
+        for (Participant member : table.participants()) {
+            Slots slots = table.slotsOf(member.name(), member.weight());
+            assertThat(slots.size()).isEqualTo(slots(table, member.name()));
+            assertThat(slots.filter(slot -> table.owner(slot).orElseThrow().equals(member.name())))
+                    .isEqualTo(slots);
         }
     }
 

@@ -1,0 +1,132 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.OpenRing;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who votes and who holds keys in a ring with a quorum. The voters of each configuration choose the next one by Paxos.
+ * Members appear as processes, with a random id, since a restarted member has forgotten what it promised.
+ *
+ * @param epoch grows with every change, and is the fencing token of the slots acquired under this configuration
+ * @param firstEpoch of the cold start or recovery that this configuration descends from
+ * @param votersEpoch in which {@code voters} or {@code seats} last changed
+ * @param seats the number of voters that the ring should have; a lease takes a majority of it
+ * @param entries the members that may hold a lease, sorted by name
+ */
+record Configuration(
+        long epoch, long firstEpoch, long votersEpoch, int seats, List<Process> voters, List<Entry> entries)
+        implements Encodable {
+    /** The configuration of a node that knows none. */
+    static final Configuration NONE = new Configuration(0, 0, 0, 1, List.of(), List.of());
+
+    /** Every member renews its lease with every voter, so their number is limited. */
+    static final int MAX_SEATS = 25;
+
+    static final int MAX_ENTRIES = Character.MAX_VALUE - 1;
+
+    /** Leaves room to count on from any epoch that the network delivers. */
+    static final long MAX_EPOCH = 1L << 62;
+
+    /** One run of a member. */
+    record Process(String name, long id) implements Encodable {
+        static final Process PROTOTYPE = new Process("-", 0);
+
+        @Override
+        public Process visitFields(Fields f) {
+            return new Process(f.string(name, 1, Member.MAX_NAME_BYTES), f.i64(id));
+        }
+    }
+
+    /**
+     * A member that may hold a lease.
+     *
+     * @param expected its {@link RingSettings#expected}
+     * @param since the epoch in which it entered or last raised its weight; see {@link Handoff}
+     * @param released the last epoch for which it has released the slots of others
+     */
+    record Entry(Process process, int weight, int expected, long since, long released) {
+        private static final Entry PROTOTYPE = new Entry(Process.PROTOTYPE, 0, 1, 0, 0);
+
+        long id() {
+            return process.id();
+        }
+
+        String name() {
+            return process.name();
+        }
+
+        private Entry visitFields(Fields f, long epoch) {
+            return new Entry(
+                    process.visitFields(f),
+                    f.varint(weight, 0, OpenRing.MAX_WEIGHT),
+                    f.varint(expected, 1, OpenRing.MAX_EXPECTED),
+                    epoch - f.varint(epoch - since, 0, epoch),
+                    epoch - f.varint(epoch - released, 0, epoch));
+        }
+    }
+
+    static int majority(int count) {
+        return count / 2 + 1;
+    }
+
+    /** Returns the number of voters for a ring of this expected size. */
+    static int seatsFor(int expected) {
+        return Math.min(expected, MAX_SEATS);
+    }
+
+    /** Returns how many voters choose the next configuration. */
+    int paxosQuorum() {
+        return majority(voters.size());
+    }
+
+    /** Returns how many voters make a lease. It is never less than {@link #paxosQuorum}. */
+    int leaseQuorum() {
+        return majority(seats);
+    }
+
+    /** Returns the index of this process among the voters; -1 if it is none. */
+    int seatOf(long id) {
+        for (int i = 0; i < voters.size(); i++) if (voters.get(i).id() == id) return i;
+        return -1;
+    }
+
+    @Nullable
+    Entry entry(long id) {
+        for (Entry entry : entries) if (entry.id() == id) return entry;
+        return null;
+    }
+
+    /** Returns the epoch that all entries must have released for the hand-off to be complete. */
+    long lastSince() {
+        return entries.stream().mapToLong(Entry::since).max().orElse(0);
+    }
+
+    @Override
+    public Configuration visitFields(Fields f) {
+        long visitedEpoch = f.varint(epoch, 0, f.isReading() ? MAX_EPOCH : Long.MAX_VALUE);
+        Configuration visited = new Configuration(
+                visitedEpoch,
+                visitedEpoch - f.varint(epoch - firstEpoch, 0, visitedEpoch),
+                visitedEpoch - f.varint(epoch - votersEpoch, 0, visitedEpoch),
+                f.u8(seats, 1, MAX_SEATS),
+                f.list(voters, MAX_SEATS, 10, Process.PROTOTYPE),
+                f.list(
+                        entries,
+                        MAX_ENTRIES,
+                        14,
+                        Entry.PROTOTYPE,
+                        (entry, fields) -> entry.visitFields(fields, visitedEpoch)));
+        if (f.isReading()) f.check(visited.voters.size() <= visited.seats && visited.isSorted());
+        return visited;
+    }
+
+    private boolean isSorted() {
+        for (int i = 1; i < entries.size(); i++)
+            if (entries.get(i - 1).name().compareTo(entries.get(i).name()) >= 0) return false;
+        return true;
+    }
+}

@@ -1,0 +1,45 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+
+/** Decides which slots this node holds in one ring: {@link LeaseCoordination} with a quorum, else {@link PeerCoordination}. */
+sealed interface Coordination permits LeaseCoordination, PeerCoordination {
+    /** The weight of a node that does not take part. */
+    int ABSENT = -1;
+
+    /**
+     * What the node asks for.
+     *
+     * @param weight its weight, or {@link #ABSENT}
+     * @param expected see {@link RingSettings#expected}
+     */
+    record Goal(int weight, int expected) {}
+
+    void onMessage(Address from, RingMessage.Body message, RingContext context);
+
+    /** Handles a change of a member that takes part in the ring, or did. */
+    default void onMemberChanged(MemberChanged change) {}
+
+    /** Does whatever is due, after any input. */
+    void advance(Goal goal, RingMembers members, RingContext context);
+
+    /** Returns when {@link #advance} is due even without an input. */
+    long nextDeadlineNanos();
+
+    /** Returns the weight to announce, or {@link #ABSENT}. It drops only once the slots it costs are released. */
+    int announcedWeight();
+
+    /** Returns whether the other members no longer need this node, after its goal has become {@link #ABSENT}. */
+    boolean hasWithdrawn();
+
+    /** Returns when this node's slots, and its knowledge of the owners, expire unless they are renewed. */
+    Deadline validUntil();
+
+    OwnerTable owners();
+
+    boolean isStable();
+
+    /** Returns why this node cannot own keys now; empty if it can. */
+    String unavailableReason();
+}

@@ -1,0 +1,41 @@
+package dev.grapevine.ring;
+
+/** The slots that this node holds in one ring, and whether the application has let go of those it held before. */
+final class Holdings {
+    private Assignment owned = Assignment.NONE;
+    private long revocation;
+    private long released;
+
+    Assignment owned() {
+        return owned;
+    }
+
+    Slots slots() {
+        return owned.slots();
+    }
+
+    /** Returns the number of revocations so far. */
+    long revocation() {
+        return revocation;
+    }
+
+    /** Holds exactly these slots from now on; new ones get {@code token}, which is 0 without a quorum. */
+    void set(Slots next, long token) {
+        if (next.isEmpty() && slots().isEmpty() || next.equals(slots())) return;
+        if (!slots().minus(next).isEmpty()) revocation++;
+        owned = owned.changeTo(next, token);
+    }
+
+    void clear() {
+        set(Slots.NONE, 0);
+    }
+
+    void onReleased(long revocation) {
+        released = Math.clamp(revocation, released, this.revocation);
+    }
+
+    /** Returns whether the application has confirmed every revocation. */
+    boolean isReleased() {
+        return released == revocation;
+    }
+}

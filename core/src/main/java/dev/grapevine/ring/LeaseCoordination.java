@@ -1,0 +1,312 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.ring.Configuration.Process;
+import dev.grapevine.ring.RingMembers.Live;
+import dev.grapevine.ring.RingMessage.Accept;
+import dev.grapevine.ring.RingMessage.Accepted;
+import dev.grapevine.ring.RingMessage.Claim;
+import dev.grapevine.ring.RingMessage.Commit;
+import dev.grapevine.ring.RingMessage.Fetch;
+import dev.grapevine.ring.RingMessage.Grant;
+import dev.grapevine.ring.RingMessage.Poll;
+import dev.grapevine.ring.RingMessage.PollReply;
+import dev.grapevine.ring.RingMessage.Prepare;
+import dev.grapevine.ring.RingMessage.Promise;
+import dev.grapevine.ring.RingMessage.Rejected;
+import dev.grapevine.ring.RingMessage.Renew;
+import dev.grapevine.ring.RingMessage.Renewal;
+import dev.grapevine.ring.RingMessage.Report;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ownership in a ring with a quorum. The voters agree on a {@link Configuration}, and a member owns its slots in it
+ * while it holds a {@link Lease} from a majority of them. Safety does not depend on the failure detector.
+ *
+ * <p>This class connects one node's roles: {@link LeaseHolder}, and if it has a seat, {@link Voter} and {@link Proposer};
+ * {@link Recovery} while there is no quorum.
+ */
+final class LeaseCoordination implements Coordination {
+    private static final long FETCH_INTERVAL_NANOS = 100_000_000;
+
+    /** How long a node that has given up its vote waits for the new configuration and ignores older ones. */
+    private static final long RECOVERY_TIMEOUT_NANOS = 2 * Lease.PROMISE_NANOS;
+
+    private final Holdings holdings;
+    private final Lease lease;
+    private final LeaseHolder holder;
+    private final Recovery recovery = new Recovery();
+    private long process;
+    private Configuration configuration = Configuration.NONE;
+    private Voter voter;
+    private @Nullable Proposer proposer; // null without a seat
+    private Goal goal = new Goal(ABSENT, 1);
+    private RingMembers members = RingMembers.NONE;
+    private OwnerTable listedOwners = OwnerTable.EMPTY; // for lookups by a node that does not take part
+    private int announcedWeight = ABSENT;
+
+    private @Nullable Report sentReport; // in the present epoch
+    private long renewedNanos; // when the present renewal started
+    private long renewNanos; // when the next one starts
+    private long retryNanos = Long.MAX_VALUE;
+    private long fetchNanos;
+    private boolean reachesQuorum;
+    private long withdrawnNanos = Long.MAX_VALUE; // when this node stops waiting for its seat to be taken
+    private boolean hasWithdrawn = true;
+
+    private long recoveryEpoch; // the last one that this node gave up its vote for
+    private long recoveryUntilNanos;
+
+    LeaseCoordination(Holdings holdings, RingContext context) {
+        this.holdings = holdings;
+        process = context.random().nextLong();
+        voter = new Voter(process);
+        lease = new Lease(context.random().nextInt());
+        holder = new LeaseHolder(holdings, lease);
+    }
+
+    @Override
+    public void onMemberChanged(MemberChanged change) {
+        recovery.onMemberChanged(change);
+    }
+
+    @Override
+    public void onMessage(Address from, RingMessage.Body message, RingContext context) {
+        long now = context.nowNanos();
+        holder.checkLease(context);
+        switch (message) {
+            case Renew renew -> {
+                Proposer seated = seated(renew.epoch(), from, context);
+                if (seated != null) seated.onRenew(renew, context);
+                boolean granted =
+                        seated != null && context.ensurePersisted(renew.epoch()) && voter.grant(renew.process(), now);
+                context.send(from, new Renewal(configuration.epoch(), process, renew.round(), granted));
+            }
+            case Renewal renewal -> {
+                fetchIfNewer(renewal.epoch(), from, context);
+                lease.onRenewal(renewal, now);
+                if (renewal.isGranted()) holder.onGrant();
+            }
+            case Prepare prepare -> {
+                Proposer seated = seated(prepare.epoch(), from, context);
+                if (seated == null) return;
+                seated.onBallot(prepare.ballot(), context);
+                context.send(from, voter.onPrepare(prepare, now));
+            }
+            case Accept accept -> {
+                Proposer seated = seated(accept.epoch(), from, context);
+                if (seated == null) return;
+                seated.onAccept(accept.ballot(), context);
+                RingMessage.Body response = voter.onAccept(accept, now);
+                if (response != null) context.send(from, response);
+            }
+            case Promise promise -> toProposer(promise.epoch(), message, context);
+            case Accepted accepted -> toProposer(accepted.epoch(), message, context);
+            case Rejected rejected -> toProposer(rejected.epoch(), message, context);
+            case Commit(Configuration next) -> {
+                boolean isSuperseded = next.epoch() < recoveryEpoch && now < recoveryUntilNanos;
+                if (next.epoch() > configuration.epoch() && !isSuperseded) adopt(next, context);
+            }
+            case Fetch() -> context.send(from, new Commit(configuration));
+            case Poll poll -> onPoll(from, poll, context);
+            case PollReply reply -> {
+                fetchIfNewer(reply.epoch(), from, context);
+                recovery.onReply(reply, context);
+            }
+            case Claim claim -> {} // from a member without a quorum, which stands aside when it sees this one
+            case Grant grant -> {}
+        }
+    }
+
+    /** Returns the proposer if this node votes in that epoch. */
+    private @Nullable Proposer seated(long epoch, Address from, RingContext context) {
+        fetchIfNewer(epoch, from, context);
+        return epoch == configuration.epoch() ? proposer : null;
+    }
+
+    private void toProposer(long epoch, RingMessage.Body message, RingContext context) {
+        if (proposer != null && epoch == configuration.epoch()) proposer.onMessage(message, context);
+    }
+
+    private void fetchIfNewer(long epoch, Address from, RingContext context) {
+        if (epoch <= configuration.epoch() || context.nowNanos() < fetchNanos) return;
+        fetchNanos = context.nowNanos() + FETCH_INTERVAL_NANOS;
+        context.send(from, new Fetch());
+    }
+
+    private void adopt(Configuration next, RingContext context) {
+        boolean votersChanged = next.votersEpoch() != configuration.votersEpoch();
+        configuration = next;
+        recoveryUntilNanos = 0;
+        recovery.onConfiguration(next);
+        lease.onConfiguration(next);
+        takeRoles(context);
+        sentReport = null;
+        if (votersChanged || !holder.isLeased()) renewNanos = 0;
+        context.ensurePersisted(next.epoch());
+    }
+
+    private void takeRoles(RingContext context) {
+        holder.onConfiguration(configuration, process, context);
+        int seat = configuration.seatOf(process);
+        if (seat >= 0) voter.onConfiguration(configuration, context.nowNanos());
+        proposer = seat < 0 ? null : new Proposer(configuration, seat, voter, lease);
+    }
+
+    private void onPoll(Address from, Poll poll, RingContext context) {
+        if (goal.weight() == ABSENT) return;
+        long now = context.nowNanos();
+        fetchIfNewer(poll.epoch(), from, context);
+        long highestToken = Math.max(Math.max(configuration.epoch(), recoveryEpoch), context.persistedToken());
+        boolean isBusy = lease.reachesQuorum(now) || holder.isLeased() || configuration.epoch() > poll.epoch();
+        if (poll.nextEpoch() == 0) isBusy |= now < recoveryUntilNanos;
+        else if (poll.nextEpoch() != recoveryEpoch) isBusy |= poll.nextEpoch() <= highestToken;
+        if (!isBusy && poll.nextEpoch() > recoveryEpoch) {
+            // Under a new id this node is no voter of any earlier configuration, as if it had restarted.
+            process = context.random().nextLong();
+            voter = new Voter(process);
+            takeRoles(context);
+            recoveryEpoch = poll.nextEpoch();
+            recoveryUntilNanos = now + RECOVERY_TIMEOUT_NANOS;
+        }
+        // A process that has never known a configuration has granted nothing, but its predecessor may have.
+        long waitNanos = configuration.epoch() == 0 ? Math.max(0, Lease.PROMISE_NANOS - now) : Lease.PROMISE_NANOS;
+        context.send(
+                from,
+                new PollReply(
+                        poll.id(),
+                        new Process(context.selfName(), process),
+                        goal.weight(),
+                        goal.expected(),
+                        configuration.epoch(),
+                        highestToken,
+                        isBusy ? PollReply.BUSY : (int) Math.ceilDiv(waitNanos, 1_000_000)));
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
+    public void advance(Goal goal, RingMembers members, RingContext context) {
+        long now = context.nowNanos();
+        this.goal = goal;
+        if (members != this.members) {
+            this.members = members;
+            listedOwners = members.owners(listedOwners);
+            holder.refreshTable(context);
+        }
+        holder.advance(goal, context);
+        if (goal.weight() > announcedWeight || holdings.isReleased()) announcedWeight = goal.weight();
+        reachesQuorum = lease.reachesQuorum(now);
+        boolean isNeeded = holder.hasEntry() || proposer != null;
+        boolean isWithdrawing = announcedWeight == ABSENT;
+        // The voters evict it by then in any case.
+        withdrawnNanos = isWithdrawing ? Math.min(withdrawnNanos, now + Lease.PROMISE_NANOS) : Long.MAX_VALUE;
+        hasWithdrawn = isWithdrawing && (!isNeeded || !reachesQuorum || now >= withdrawnNanos);
+        if (isNeeded || !isWithdrawing) renew(context);
+        else if (now >= Math.min(renewNanos, retryNanos)) {
+            renewNanos = now + Lease.RENEW_NANOS;
+            retryNanos = Long.MAX_VALUE;
+        }
+        if (proposer != null) proposer.advance(context);
+        if (isRecovering()) recovery.advance(goal.expected(), members, context);
+        else recovery.reset();
+    }
+
+    private boolean isRecovering() {
+        return !reachesQuorum && goal.weight() != ABSENT;
+    }
+
+    private void renew(RingContext context) {
+        long now = context.nowNanos();
+        Report report = holder.report(goal, context);
+        boolean isNew = now >= renewNanos || !report.equals(sentReport) && holder.asksForChange(report);
+        if (!isNew && now < retryNanos) return;
+        if (isNew) {
+            sentReport = report;
+            renewedNanos = now;
+            renewNanos = now + Lease.RENEW_NANOS;
+        } else if (isRenewed()) {
+            retryNanos = Long.MAX_VALUE;
+            return;
+        }
+        retryNanos = now + Lease.RETRY_NANOS;
+        Renew renew = new Renew(configuration.epoch(), process, lease.startRound(context), report);
+        List<Process> voters = configuration.voters();
+        for (int seat = 0; seat < voters.size(); seat++)
+            if (isNew || !hasAnswered(seat)) context.send(voters.get(seat).name(), renew);
+        if (!reachesQuorum || isNew && proposer != null) contactOutsider(renew, context);
+    }
+
+    private boolean hasAnswered(int seat) {
+        return holder.hasEntry() ? lease.hasGranted(seat, renewedNanos) : lease.hasResponded(seat, renewedNanos);
+    }
+
+    private boolean isRenewed() {
+        int answers = 0;
+        for (int seat = 0; seat < configuration.voters().size(); seat++) if (hasAnswered(seat)) answers++;
+        return answers
+                >= Math.max(
+                        1,
+                        Math.min(
+                                configuration.leaseQuorum(),
+                                configuration.voters().size()));
+    }
+
+    /** Compares epochs with a random member, which may know a newer configuration that has none of these voters. */
+    private void contactOutsider(Renew renew, RingContext context) {
+        if (members.live().isEmpty()) return;
+        Live member = members.live().get(context.random().nextInt(members.live().size()));
+        boolean isKnown = reachesQuorum
+                ? configuration.entries().stream()
+                        .anyMatch(entry -> entry.name().equals(member.name()))
+                : configuration.voters().stream()
+                        .anyMatch(seated -> seated.name().equals(member.name()));
+        if (!isKnown) context.send(member.member().address(), renew);
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        long next = Math.min(Math.min(renewNanos, retryNanos), holder.nextDeadlineNanos());
+        if (proposer != null) next = Math.min(next, proposer.nextDeadlineNanos());
+        return isRecovering() ? Math.min(next, recovery.nextDeadlineNanos()) : next;
+    }
+
+    @Override
+    public int announcedWeight() {
+        return announcedWeight;
+    }
+
+    @Override
+    public boolean hasWithdrawn() {
+        return hasWithdrawn;
+    }
+
+    private boolean isObserver() {
+        return announcedWeight == ABSENT && !holder.hasEntry();
+    }
+
+    @Override
+    public Deadline validUntil() {
+        return isObserver() ? Deadline.NEVER : holder.isLeased() ? lease.until() : Deadline.PAST;
+    }
+
+    @Override
+    public OwnerTable owners() {
+        return isObserver() ? listedOwners : holder.isLeased() ? holder.table() : OwnerTable.EMPTY;
+    }
+
+    @Override
+    public boolean isStable() {
+        return holder.isStable();
+    }
+
+    @Override
+    public String unavailableReason() {
+        if (holder.isLeased() || goal.weight() == ABSENT) return "";
+        if (!reachesQuorum) return recovery.blocker().isEmpty() ? "waiting for a quorum of voters" : recovery.blocker();
+        if (configuration.voters().size() >= configuration.leaseQuorum()) return "waiting for a lease";
+        return "no quorum: " + configuration.leaseQuorum() + " members are needed and "
+                + configuration.voters().size() + " can be reached";
+    }
+}

@@ -1,0 +1,163 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.ring.Configuration.Entry;
+import dev.grapevine.ring.Coordination.Goal;
+import dev.grapevine.ring.OwnerTable.Participant;
+import dev.grapevine.ring.RingMessage.Report;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Derives this node's slots from the configuration and its lease, and reports what its entry should become. */
+final class LeaseHolder {
+    /** After its lease has ended, a node retries for this long before it gives up its entry. */
+    private static final long GRACE_NANOS = 2 * Lease.RETRY_NANOS;
+
+    private final Holdings holdings;
+    private final Lease lease;
+    private Configuration configuration = Configuration.NONE;
+    private @Nullable Entry entry;
+    private OwnerTable table = OwnerTable.EMPTY;
+    private long lastSince;
+    private boolean isSettled;
+    private boolean isLeased;
+    private boolean needsUpdate;
+
+    /** The weight that this node holds slots for. The voters may act on a lower one, so it never rises in an epoch. */
+    private int weight = Coordination.ABSENT;
+
+    private long grantedUntilNanos; // by enough voters to keep the entry
+    private long resignNanos = Long.MAX_VALUE;
+    private boolean isResigning;
+
+    LeaseHolder(Holdings holdings, Lease lease) {
+        this.holdings = holdings;
+        this.lease = lease;
+    }
+
+    /** @param process this node's id */
+    void onConfiguration(Configuration next, long process, RingContext context) {
+        Entry before = entry;
+        entry = next.entry(process);
+        if (entry == null || before == null || next.firstEpoch() != configuration.firstEpoch()) {
+            lease.end();
+            isResigning = false;
+            grantedUntilNanos = context.nowNanos() + Lease.DURATION_NANOS;
+        }
+        configuration = next;
+        weight = entry == null ? Coordination.ABSENT : entry.weight();
+        lastSince = next.lastSince();
+        isSettled = next.entries().stream().allMatch(other -> other.released() >= lastSince);
+        needsUpdate = true;
+        refreshTable(context);
+    }
+
+    /** Rebuilds the table, whose zones come from the member list. */
+    void refreshTable(RingContext context) {
+        List<Participant> participants = new ArrayList<>();
+        for (Entry other : owners())
+            participants.add(new Participant(
+                    other.name(),
+                    other.weight(),
+                    RingMembers.zone(context.node().member(other.name()))));
+        table = table.with(participants);
+    }
+
+    private List<Entry> owners() {
+        return configuration.entries().stream()
+                .filter(other -> other.weight() > 0)
+                .toList();
+    }
+
+    /** Notes that a grant has arrived. */
+    void onGrant() {
+        grantedUntilNanos = Math.max(
+                grantedUntilNanos, lease.grantedBy(configuration.paxosQuorum()).nanos());
+    }
+
+    /** Ends the lease if its time is up. Call this before a grant can extend it, since it may not have gaps. */
+    void checkLease(RingContext context) {
+        if (!isLeased || !context.hasPassed(lease.until())) return;
+        isLeased = false;
+        lease.end();
+        holdings.clear();
+    }
+
+    void advance(Goal goal, RingContext context) {
+        long now = context.nowNanos();
+        checkLease(context);
+        // A node that can send but not receive would otherwise keep its entry, and its keys would have no owner.
+        resignNanos =
+                entry == null || now < grantedUntilNanos ? Long.MAX_VALUE : Math.min(resignNanos, now + GRACE_NANOS);
+        if (now >= resignNanos) isResigning = true;
+        int limit = isResigning ? Coordination.ABSENT : Math.min(weight, goal.weight());
+        boolean leased = entry != null && !isResigning && !context.hasPassed(lease.until());
+        if (needsUpdate || limit != weight || leased != isLeased) {
+            needsUpdate = false;
+            weight = limit;
+            isLeased = leased;
+            holdings.set(leased ? slots(context.selfName()) : Slots.NONE, configuration.epoch());
+        }
+    }
+
+    private Slots slots(String self) {
+        Slots mine = table.slotsOf(self, weight);
+        Slots missing = mine.minus(holdings.slots());
+        if (missing.isEmpty()) return mine;
+        List<Entry> owners = owners();
+        long[] since = owners.stream().mapToLong(Entry::since).toArray();
+        long[] released = owners.stream().mapToLong(Entry::released).toArray();
+        return mine.minus(missing).union(Handoff.available(missing, table, owners.indexOf(entry), since, released));
+    }
+
+    /** Returns the report for the present epoch. */
+    Report report(Goal goal, RingContext context) {
+        boolean isLeaving = goal.weight() == Coordination.ABSENT;
+        if (entry == null) {
+            // Slots would be without an owner if they went to a node that cannot get a lease.
+            boolean joins = !isLeaving && lease.reachesQuorum(context.nowNanos());
+            return new Report(
+                    joins ? context.selfName() : "",
+                    joins ? goal.weight() : Coordination.ABSENT,
+                    goal.expected(),
+                    false,
+                    isLeaving);
+        }
+        if (isResigning) return new Report("", Coordination.ABSENT, goal.expected(), false, isLeaving);
+        if (!holdings.isReleased()) return new Report("", entry.weight(), goal.expected(), false, false);
+        return new Report(
+                "",
+                weight < entry.weight() ? weight : goal.weight(),
+                goal.expected(),
+                entry.released() < lastSince,
+                isLeaving);
+    }
+
+    /** Returns whether the voters must act on this report, so that it should not wait for the next renewal. */
+    boolean asksForChange(Report report) {
+        if (entry == null) return report.weight() != Coordination.ABSENT || report.isLeaving();
+        return report.weight() != entry.weight() || report.expected() != entry.expected() || report.isReleased();
+    }
+
+    long nextDeadlineNanos() {
+        if (entry == null || isResigning) return Long.MAX_VALUE;
+        long giveUp = resignNanos == Long.MAX_VALUE ? grantedUntilNanos : resignNanos;
+        return isLeased ? Math.min(giveUp, lease.until().nanos()) : giveUp;
+    }
+
+    boolean hasEntry() {
+        return entry != null;
+    }
+
+    boolean isLeased() {
+        return isLeased;
+    }
+
+    boolean isStable() {
+        return isLeased && isSettled && holdings.isReleased();
+    }
+
+    OwnerTable table() {
+        return table;
+    }
+}

@@ -1,0 +1,127 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Event;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.OpenRing;
+import dev.grapevine.ring.Coordination.Goal;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A ring that this node has opened: follows the member list, runs the {@link Coordination} and publishes its outcome. */
+final class LocalRing {
+    /** Reading the member list is O(N), so a burst of changes is read at once. */
+    private static final long READ_NANOS_PER_MEMBER = 250_000;
+
+    private final String name;
+    private final Holdings holdings = new Holdings();
+    private RingSettings settings = RingSettings.DEFAULT;
+    private Coordination coordination = new PeerCoordination(holdings);
+    private RingMembers members = RingMembers.NONE;
+    private String warning = "";
+    private boolean membersChanged = true;
+    private long readNanos;
+    private @Nullable Member self; // the record that the goal was derived from
+    private Goal goal = new Goal(Coordination.ABSENT, 0);
+    private boolean isLeaving;
+    private RingEvent.@Nullable Changed published;
+    private Deadline publishedUntil = Deadline.PAST;
+
+    LocalRing(String name) {
+        this.name = name;
+    }
+
+    String name() {
+        return name;
+    }
+
+    void configure(RingSettings next, RingContext context) {
+        if (next.expected() == 0 && settings.expected() > 0)
+            throw new IllegalArgumentException("the quorum of ring " + name + " cannot be removed");
+        if (next.expected() > 0 && settings.expected() == 0) {
+            holdings.clear();
+            coordination = new LeaseCoordination(holdings, context);
+        }
+        settings = next;
+        self = null;
+    }
+
+    void leave() {
+        isLeaving = true;
+        self = null;
+    }
+
+    boolean hasLeft() {
+        return isLeaving && coordination.hasWithdrawn() && holdings.isReleased();
+    }
+
+    void onReleased(long revocation) {
+        holdings.onReleased(revocation);
+    }
+
+    void onMemberChanged(MemberChanged change) {
+        membersChanged = true;
+        coordination.onMemberChanged(change);
+    }
+
+    /** Notes that this node's own record is about to change. */
+    void onAnnouncement() {
+        membersChanged = true;
+        readNanos = 0;
+    }
+
+    void onMessage(Address from, RingMessage.Body message, RingContext context) {
+        coordination.onMessage(from, message, context);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
+    void advance(RingContext context, Consumer<Event> events) {
+        if (self != context.node().self()) {
+            self = context.node().self();
+            boolean takesPart = !isLeaving && settings.includes(self);
+            goal = new Goal(takesPart ? RingMembers.weight(self) : Coordination.ABSENT, settings.expected());
+            onAnnouncement();
+        }
+        if (membersChanged && context.nowNanos() >= readNanos) {
+            membersChanged = false;
+            readNanos = context.nowNanos() + context.node().liveMembers() * READ_NANOS_PER_MEMBER;
+            members = new RingMembers(
+                    context.ringId(), context.node().freshSnapshot().members());
+            warning = members.warning(settings.expected());
+        }
+        coordination.advance(goal, members, context);
+        publish(events);
+    }
+
+    private void publish(Consumer<Event> events) {
+        RingEvent.Changed state = new RingEvent.Changed(
+                name,
+                settings,
+                coordination.owners(),
+                holdings.owned(),
+                holdings.revocation(),
+                coordination.isStable(),
+                coordination.unavailableReason(),
+                warning);
+        Deadline until = coordination.validUntil();
+        // Other threads read between the two events, so a renewal must never seem to cover slots that were revoked.
+        boolean isRevocation = published != null && published.revocation() != state.revocation();
+        if (isRevocation) events.accept(state);
+        if (!until.equals(publishedUntil)) events.accept(new RingEvent.Renewed(name, until));
+        if (!isRevocation && !state.equals(published)) events.accept(state);
+        published = state;
+        publishedUntil = until;
+    }
+
+    /** Returns the entry for this node's member record; null if it does not take part. */
+    @Nullable
+    OpenRing announcement(long id) {
+        int weight = coordination.announcedWeight();
+        return weight == Coordination.ABSENT ? null : new OpenRing(id, settings.expected(), weight);
+    }
+
+    long nextDeadlineNanos() {
+        return Math.min(coordination.nextDeadlineNanos(), membersChanged ? readNanos : Long.MAX_VALUE);
+    }
+}

@@ -1,0 +1,161 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Recordable;
+import dev.grapevine.wire.Hash;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ranks the participants for each slot by weighted rendezvous hashing (Thaler and Ravishankar 1998; weights as in
+ * Schindelhauer and Schomaker 2005). The first is the slot's owner. Whether one participant outranks another depends on
+ * these two alone, so a join or leave moves only that participant's slots, and nodes with different views never
+ * disagree about a pair. Immutable; owners are computed lazily and cached.
+ */
+public final class OwnerTable implements Recordable {
+    /**
+     * A member that can own keys.
+     *
+     * @param weight its relative share of the keys, {@code 1..1000}
+     * @param zone its failure domain
+     */
+    public record Participant(String name, int weight, String zone) {}
+
+    /** A table without owners. */
+    public static final OwnerTable EMPTY = new OwnerTable(List.of());
+
+    private final List<Participant> participants;
+    private final List<Optional<String>> names = new ArrayList<>(); // preallocated, so that a lookup allocates nothing
+    private final long[] hashes;
+    private final int[] weights;
+    private char @Nullable [] owners; // cache: 0 is unknown, n is participant n - 1; races are benign
+
+    /**
+     * Creates a table.
+     *
+     * @param participants sorted by name, fewer than 65,535
+     */
+    public OwnerTable(List<Participant> participants) {
+        if (participants.size() >= Character.MAX_VALUE)
+            throw new IllegalArgumentException("a ring must have fewer than 65535 members");
+        this.participants = List.copyOf(participants);
+        hashes = new long[participants.size()];
+        weights = new int[participants.size()];
+        for (int i = 0; i < hashes.length; i++) {
+            String name = participants.get(i).name();
+            names.add(Optional.of(name));
+            hashes[i] = Hash.of(name);
+            weights[i] = participants.get(i).weight();
+        }
+    }
+
+    /** Returns this table if it has these participants, which keeps its cache, and otherwise a new one. */
+    OwnerTable with(List<Participant> next) {
+        return next.equals(participants) ? this : new OwnerTable(next);
+    }
+
+    /** Returns the participants, sorted by name. */
+    public List<Participant> participants() {
+        return participants;
+    }
+
+    /** Returns the owner of a slot; empty if there are no participants. */
+    public Optional<String> owner(int slot) {
+        if (hashes.length == 0) return Optional.empty();
+        char[] cache = owners;
+        if (cache == null) owners = cache = new char[Slots.COUNT];
+        if (cache[slot] == 0) {
+            int best = 0;
+            for (int i = 1; i < hashes.length; i++) if (outranks(i, best, slot)) best = i;
+            cache[slot] = (char) (best + 1);
+        }
+        return names.get(cache[slot] - 1);
+    }
+
+    /**
+     * Returns the preference list of a slot: the owner, its successor, and then the best of each unused zone while there
+     * is one. So it also contains the successor for the case that the owner's whole zone fails.
+     */
+    public List<String> owners(int slot, int count) {
+        Set<String> zones = new HashSet<>();
+        boolean[] isChosen = new boolean[hashes.length];
+        List<String> chosen = new ArrayList<>();
+        while (chosen.size() < Math.min(count, hashes.length)) {
+            int best = best(slot, isChosen, chosen.size() < 2 ? Set.of() : zones);
+            if (best < 0) best = best(slot, isChosen, Set.of());
+            isChosen[best] = true;
+            zones.add(participants.get(best).zone());
+            chosen.add(participants.get(best).name());
+        }
+        return List.copyOf(chosen);
+    }
+
+    private int best(int slot, boolean[] excluded, Set<String> excludedZones) {
+        int best = -1;
+        for (int i = 0; i < hashes.length; i++)
+            if (!excluded[i]
+                    && !excludedZones.contains(participants.get(i).zone())
+                    && (best < 0 || outranks(i, best, slot))) best = i;
+        return best;
+    }
+
+    /** Returns the slots in which a member of this name and weight outranks all other participants. */
+    Slots slotsOf(String name, int weight) {
+        if (weight <= 0) return Slots.NONE;
+        long hash = Hash.of(name);
+        int self = names.indexOf(Optional.of(name));
+        long[] words = new long[Slots.WORDS];
+        long[] draws = new long[Long.SIZE];
+        Arrays.fill(words, -1);
+        // Each rival sees only the slots that are left, so the work grows with log N.
+        for (int word = 0; word < Slots.WORDS; word++) {
+            for (int bit = 0; bit < Long.SIZE; bit++) draws[bit] = draw(hash, word << 6 | bit);
+            for (int rival = 0; rival < hashes.length && words[word] != 0; rival++) {
+                if (rival == self) continue;
+                long won = 0;
+                for (long bits = words[word]; bits != 0; bits &= bits - 1) {
+                    int bit = Long.numberOfTrailingZeros(bits);
+                    won |= margin(draws[bit], weight, draw(hashes[rival], word << 6 | bit), weights[rival])
+                            >>> 63
+                            << bit;
+                }
+                words[word] = won;
+            }
+        }
+        return new Slots(words);
+    }
+
+    /** Returns whether the participant at index {@code first} ranks before the one at {@code second}. */
+    boolean outranks(int first, int second, int slot) {
+        return margin(draw(hashes[first], slot), weights[first], draw(hashes[second], slot), weights[second]) < 0;
+    }
+
+    /** Returns a negative number if the first draw wins. A number rather than a boolean keeps loops free of branches. */
+    private static long margin(long draw, int weight, long otherDraw, int otherWeight) {
+        return weight == otherWeight
+                ? otherDraw - draw
+                : Double.compare(cost(draw, weight), cost(otherDraw, otherWeight));
+    }
+
+    private static long draw(long nameHash, int slot) {
+        return Hash.mix(nameHash + slot * 0x9E37_79B9_7F4A_7C15L) >>> 11;
+    }
+
+    private static double cost(long draw, int weight) {
+        return -StrictMath.log((draw + 1) * 0x1p-53) / weight;
+    }
+
+    @Override
+    public List<Participant> components() {
+        return participants;
+    }
+
+    @Override
+    public String toString() {
+        return participants.size() + " participants";
+    }
+}

@@ -1,0 +1,230 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.ring.OwnerTable.Participant;
+import dev.grapevine.ring.RingMembers.Live;
+import dev.grapevine.ring.RingMessage.Claim;
+import dev.grapevine.ring.RingMessage.Grant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Ownership in a ring without a quorum, which follows the member list and so stays available in a partition.
+ *
+ * <p>A member that enters the ring or raises its weight sends a {@link Claim} to every other, which responds with a
+ * {@link Grant} once it has released the claimed slots. A member that leaves or lowers its weight releases first and
+ * announces it afterwards. A failure needs no message. So a change costs each member at most one small packet.
+ *
+ * <p>A claim is granted only if both sides list the same members. Two members that enter at once therefore learn of
+ * each other before either owns a key.
+ */
+final class PeerCoordination implements Coordination {
+    private static final long MS = 1_000_000;
+
+    /** A node that has not run for this long may have been replaced, so it claims its slots again. */
+    private static final long VALID_NANOS = 1_500 * MS;
+
+    private static final long REFRESH_NANOS = 500 * MS;
+
+    /** How long the first member of a ring waits for announcements of others that may be on their way. */
+    private static final long SETTLE_NANOS = 1_000 * MS;
+
+    private static final long RETRY_NANOS = 200 * MS;
+    private static final long RETRY_NANOS_PER_MEMBER = 2 * MS; // announcements take longer to reach a large ring
+    private static final int MAX_BACKOFF = 8;
+    private static final long ACQUIRE_INTERVAL_NANOS = 50 * MS; // batches the grants of a large ring
+
+    /** A grant from this process of a member. */
+    private record Granted(long generation, boolean isEstablished) {}
+
+    private final Holdings holdings;
+    private final Map<String, Claim> claims = new TreeMap<>(); // of others, not granted yet
+    private final Map<String, Granted> grants = new HashMap<>(); // for this node's claim; never iterated
+    private RingMembers members = RingMembers.NONE;
+    private OwnerTable table = OwnerTable.EMPTY;
+    private int weight = ABSENT;
+    private int announcedWeight = ABSENT;
+    private boolean isEstablished; // whether every member has granted this node's claim
+    private long claimId;
+    private long settledNanos;
+    private long claimSentNanos;
+    private int backoff; // multiplies the retry interval; 0 before the first attempt
+    private boolean needsUpdate;
+    private long acquireNanos = Long.MAX_VALUE;
+    private long refreshNanos;
+    private Deadline validUntil = Deadline.PAST;
+    private String unavailableReason = "";
+
+    PeerCoordination(Holdings holdings) {
+        this.holdings = holdings;
+    }
+
+    @Override
+    public void onMessage(Address from, RingMessage.Body message, RingContext context) {
+        if (message instanceof Claim claim && context.node().member(claim.member()) != null)
+            claims.put(claim.member(), claim);
+        if (message instanceof Grant grant && grant.claimId() == claimId && !isEstablished) {
+            if (context.node().member(grant.member()) == null) return;
+            grants.put(grant.member(), new Granted(grant.generation(), grant.isEstablished()));
+            if (grant.isEstablished()) settledNanos = 0; // it vouches for the member list
+            long delay = grants.size() + 1 >= members.live().size() ? 0 : ACQUIRE_INTERVAL_NANOS;
+            acquireNanos = Math.min(acquireNanos, context.nowNanos() + delay);
+        }
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
+    public void advance(Goal goal, RingMembers current, RingContext context) {
+        long now = context.nowNanos();
+        if (current != members) {
+            if (current.hash() != members.hash() || current.expected() != members.expected()) needsUpdate = true;
+            if (needsUpdate) backoff = Math.min(backoff, 1);
+            members = current;
+            table = members.owners(table);
+        }
+        unavailableReason = blocker(goal, context);
+        if (context.hasPassed(validUntil) || !unavailableReason.isEmpty()) {
+            holdings.clear();
+            startClaim(context);
+        }
+        if (now >= refreshNanos || context.hasPassed(validUntil)) {
+            refreshNanos = now + REFRESH_NANOS;
+            validUntil = context.after(VALID_NANOS);
+        }
+        if (goal.weight() != weight) {
+            if (goal.weight() > weight) startClaim(context);
+            weight = goal.weight();
+            needsUpdate = true;
+        }
+        if (needsUpdate || now >= acquireNanos) update(context);
+        if (weight > announcedWeight || holdings.isReleased()) announcedWeight = weight;
+        if (holdings.isReleased()) claims.values().removeIf(claim -> tryGrant(claim, context));
+        if (now >= nextClaimNanos()) sendClaims(context);
+    }
+
+    private String blocker(Goal goal, RingContext context) {
+        if (goal.weight() == ABSENT) return "";
+        if (members.expected() > 0) return "other members have a quorum setting, and this node has none";
+        return RingProtocol.membershipBlocker(context.node());
+    }
+
+    private void startClaim(RingContext context) {
+        isEstablished = false;
+        grants.clear();
+        claimId = context.random().nextLong();
+        backoff = 0;
+        settledNanos = context.nowNanos() + SETTLE_NANOS;
+        acquireNanos = settledNanos;
+    }
+
+    /** Releases the slots that the member list gives to others, and takes those that are free. */
+    private void update(RingContext context) {
+        needsUpdate = false;
+        boolean mayAcquire = unavailableReason.isEmpty() && context.nowNanos() >= settledNanos && isAnnounced(context);
+        acquireNanos = context.nowNanos() < settledNanos ? settledNanos : Long.MAX_VALUE;
+        if (!mayAcquire && holdings.slots().isEmpty()) return;
+        if (mayAcquire && !isEstablished)
+            isEstablished = members.live().stream().allMatch(peer -> hasGranted(peer, context));
+        if (isEstablished) grants.clear();
+        Slots mine = table.slotsOf(context.selfName(), weight);
+        Slots missing = mine.minus(holdings.slots());
+        Slots acquired =
+                !mayAcquire || missing.isEmpty() ? Slots.NONE : isEstablished ? missing : granted(missing, context);
+        holdings.set(mine.minus(missing).union(acquired), 0);
+    }
+
+    private boolean isAnnounced(RingContext context) {
+        return members.live().stream()
+                .anyMatch(entry ->
+                        entry.name().equals(context.selfName()) && entry.ring().weight() == weight);
+    }
+
+    private boolean hasGranted(Live peer, RingContext context) {
+        Granted granted = grants.get(peer.name());
+        return peer.name().equals(context.selfName())
+                || granted != null && granted.generation() == peer.member().generation();
+    }
+
+    /**
+     * Returns the slots that are free although some grants are missing. Every member has released what an established
+     * one outranks it in, so those count as having entered first.
+     */
+    private Slots granted(Slots missing, RingContext context) {
+        List<Participant> participants = table.participants();
+        long[] since = new long[participants.size()];
+        long[] released = new long[participants.size()];
+        int self = -1;
+        for (int i = 0; i < since.length; i++) {
+            String name = participants.get(i).name();
+            Granted granted = grants.get(name);
+            if (name.equals(context.selfName())) self = i;
+            since[i] = granted != null && granted.isEstablished() ? 0 : 1;
+            released[i] = granted == null ? 0 : 1;
+        }
+        return Handoff.available(missing, table, self, since, released);
+    }
+
+    /** Returns whether the claim is settled, by a grant or because its sender is gone. */
+    private boolean tryGrant(Claim claim, RingContext context) {
+        Member claimant = context.node().member(claim.member());
+        if (claimant == null || !claimant.isLive()) return true;
+        // With an older record of the claimant, a lower weight that it announced earlier could still be on its way.
+        if (claim.membersHash() != members.hash() || claimant.incarnation() < claim.incarnation()) return false;
+        Member self = context.node().self();
+        context.send(claimant.address(), new Grant(self.name(), self.generation(), claim.id(), isEstablished));
+        return true;
+    }
+
+    private long nextClaimNanos() {
+        if (isEstablished || weight == ABSENT || !unavailableReason.isEmpty()) return Long.MAX_VALUE;
+        return claimSentNanos + backoff * (RETRY_NANOS + members.live().size() * RETRY_NANOS_PER_MEMBER);
+    }
+
+    private void sendClaims(RingContext context) {
+        if (!isAnnounced(context)) return;
+        claimSentNanos = context.nowNanos();
+        backoff = Math.clamp(2L * backoff, 1, MAX_BACKOFF);
+        Claim claim = new Claim(context.selfName(), context.node().self().incarnation(), claimId, members.hash());
+        for (Live peer : members.live())
+            if (!hasGranted(peer, context)) context.send(peer.member().address(), claim);
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        // The first attempt follows this node's announcement rather than a timer.
+        return Math.min(Math.min(refreshNanos, acquireNanos), backoff == 0 ? Long.MAX_VALUE : nextClaimNanos());
+    }
+
+    @Override
+    public int announcedWeight() {
+        return announcedWeight;
+    }
+
+    @Override
+    public boolean hasWithdrawn() {
+        return announcedWeight == ABSENT;
+    }
+
+    @Override
+    public Deadline validUntil() {
+        return validUntil;
+    }
+
+    @Override
+    public OwnerTable owners() {
+        return unavailableReason.isEmpty() ? table : OwnerTable.EMPTY;
+    }
+
+    @Override
+    public boolean isStable() {
+        return (isEstablished || weight == ABSENT) && holdings.isReleased() && claims.isEmpty();
+    }
+
+    @Override
+    public String unavailableReason() {
+        return unavailableReason;
+    }
+}

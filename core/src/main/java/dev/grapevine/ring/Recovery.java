@@ -1,0 +1,193 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.ring.Configuration.Entry;
+import dev.grapevine.ring.Configuration.Process;
+import dev.grapevine.ring.RingMembers.Live;
+import dev.grapevine.ring.RingMessage.Commit;
+import dev.grapevine.ring.RingMessage.Poll;
+import dev.grapevine.ring.RingMessage.PollReply;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Creates a configuration where Paxos cannot: at a cold start, and after a majority of the voters has restarted and so
+ * lost its memory. A poll first checks that the members are without a quorum and that those who do not reply cannot
+ * have one. In a second poll the members give up their votes. When all leases that they may have granted have ended,
+ * they form the new configuration.
+ */
+final class Recovery {
+    private static final long MS = 1_000_000;
+
+    /** A new epoch lies this far above all known ones, which covers the changes that these members have missed. */
+    static final long EPOCH_MARGIN = 1 << 20;
+
+    private static final long EPOCHS_PER_MILLI = 1_000;
+    private static final long STAGGER_NANOS = 1_000 * MS; // the first member's turn comes after one such wait
+    private static final long POLL_TIMEOUT_NANOS = 1_000 * MS;
+
+    private enum Phase {
+        IDLE,
+        ASKING,
+        COLLECTING_VOTES,
+        WAITING
+    }
+
+    private final Set<String> departed = new HashSet<>(); // voters known to have stopped; never iterated
+    private Configuration current = Configuration.NONE;
+    private Phase phase = Phase.IDLE;
+    private long possibleSinceNanos = Long.MAX_VALUE;
+    private long dueNanos;
+    private long timeoutNanos;
+    private Poll poll = new Poll(0, 0, 0);
+    private final Set<String> asked = new TreeSet<>();
+    private final Map<String, PollReply> replies = new TreeMap<>();
+    private String blocker = "";
+
+    void onConfiguration(Configuration next) {
+        current = next;
+        departed.retainAll(next.voters().stream().map(Process::name).toList());
+        reset();
+    }
+
+    /** Notes voters that left or were forced to. Reaping proves nothing: the member may only be partitioned. */
+    void onMemberChanged(MemberChanged change) {
+        String name = change.member().name();
+        String source = change.evidence().source();
+        Member before = change.before();
+        if (change.member().isLive()) departed.remove(name);
+        else if (change.kind() == Kind.LEFT
+                && (source.equals(name) ? before != null && before.isLive() : !source.isEmpty())
+                && current.voters().stream().anyMatch(voter -> voter.name().equals(name))) departed.add(name);
+    }
+
+    /** Abandons the attempt in progress. */
+    void reset() {
+        phase = Phase.IDLE;
+        possibleSinceNanos = Long.MAX_VALUE;
+    }
+
+    /** Returns why the ring cannot be recovered; empty if it can. */
+    String blocker() {
+        return blocker;
+    }
+
+    /** Applies the three conditions for a recovery by these members. */
+    private String blocker(Set<String> present, int expected, RingMembers members) {
+        Set<String> missing = new TreeSet<>(members.failed());
+        for (Live member : members.live()) if (member.ring().expected() > 0) missing.add(member.name());
+        int voters = 0;
+        int presentVoters = 0;
+        for (Process voter : current.voters()) {
+            if (departed.contains(voter.name())) continue;
+            missing.add(voter.name());
+            voters++;
+            if (present.contains(voter.name())) presentVoters++;
+        }
+        missing.removeAll(present);
+        if (present.size() < Configuration.majority(expected))
+            return "no quorum: " + Configuration.majority(expected) + " members are needed and " + present.size()
+                    + " can be reached" + (missing.isEmpty() ? "" : "; missing: " + RingMembers.list(missing));
+        if (missing.size() >= Configuration.majority(Configuration.seatsFor(expected))
+                || voters > 0 && presentVoters < Configuration.majority(voters))
+            return "no quorum: these unreachable members may have one: " + RingMembers.list(missing)
+                    + "; if they are gone for good, remove them with forceLeave";
+        return "";
+    }
+
+    /** Called while this node takes part but reaches no quorum. */
+    void advance(int expected, RingMembers members, RingContext context) {
+        long now = context.nowNanos();
+        if (now < dueNanos) return;
+        dueNanos = now + Lease.RETRY_NANOS;
+        switch (phase) {
+            case IDLE -> startIfDue(expected, members, context);
+            case ASKING, COLLECTING_VOTES -> {
+                if (replies.size() == asked.size() || now >= timeoutNanos) endPoll(members, context);
+                else sendPoll(context);
+            }
+            case WAITING -> commit(context);
+        }
+    }
+
+    private void startIfDue(int expected, RingMembers members, RingContext context) {
+        asked.clear();
+        for (Live member : members.live()) if (member.ring().expected() > 0) asked.add(member.name());
+        blocker = RingProtocol.membershipBlocker(context.node());
+        if (blocker.isEmpty()) blocker = blocker(asked, Math.max(expected, members.expected()), members);
+        possibleSinceNanos = blocker.isEmpty() ? Math.min(possibleSinceNanos, context.nowNanos()) : Long.MAX_VALUE;
+        if (!blocker.isEmpty()) return;
+        long ahead = asked.stream()
+                .takeWhile(name -> !name.equals(context.selfName()))
+                .count();
+        if (context.nowNanos() - possibleSinceNanos >= (ahead + 1) * STAGGER_NANOS) startPoll(Phase.ASKING, 0, context);
+    }
+
+    private void startPoll(Phase next, long nextEpoch, RingContext context) {
+        phase = next;
+        poll = new Poll(context.random().nextLong(), current.epoch(), nextEpoch);
+        timeoutNanos = context.nowNanos() + POLL_TIMEOUT_NANOS;
+        replies.clear();
+        sendPoll(context);
+    }
+
+    private void sendPoll(RingContext context) {
+        for (String member : asked) if (!replies.containsKey(member)) context.send(member, poll);
+    }
+
+    void onReply(PollReply reply, RingContext context) {
+        boolean isPolling = phase == Phase.ASKING || phase == Phase.COLLECTING_VOTES;
+        if (!isPolling
+                || reply.pollId() != poll.id()
+                || !asked.contains(reply.process().name())) return;
+        replies.put(reply.process().name(), reply);
+        if (reply.waitMillis() == PollReply.BUSY || reply.epoch() > current.epoch()) reset();
+        else if (replies.size() == asked.size()) dueNanos = context.nowNanos();
+    }
+
+    private void endPoll(RingMembers members, RingContext context) {
+        int expected = 1;
+        int votersWithMemory = 0;
+        long highestToken = 0;
+        long waitMillis = 0;
+        for (PollReply reply : replies.values()) {
+            expected = Math.max(expected, reply.expected());
+            highestToken = Math.max(highestToken, reply.highestToken());
+            waitMillis = Math.max(waitMillis, reply.waitMillis());
+            if (current.seatOf(reply.process().id()) >= 0) votersWithMemory++;
+        }
+        if (votersWithMemory >= current.paxosQuorum()
+                || !blocker(replies.keySet(), expected, members).isEmpty()) reset();
+        else if (phase == Phase.ASKING) {
+            // The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts.
+            long epoch = Math.max(highestToken + EPOCH_MARGIN, context.node().epochMillis() * EPOCHS_PER_MILLI);
+            asked.retainAll(replies.keySet());
+            startPoll(Phase.COLLECTING_VOTES, epoch + context.random().nextLong(EPOCHS_PER_MILLI), context);
+        } else {
+            phase = Phase.WAITING;
+            dueNanos = context.nowNanos() + waitMillis * MS;
+        }
+    }
+
+    private void commit(RingContext context) {
+        long epoch = poll.nextEpoch();
+        List<Entry> entries = new ArrayList<>();
+        for (PollReply reply : replies.values())
+            entries.add(new Entry(reply.process(), reply.weight(), reply.expected(), epoch, epoch));
+        Commit commit = new Commit(Planner.first(
+                epoch, entries, name -> RingMembers.zone(context.node().member(name))));
+        for (Entry entry : entries) context.send(entry.name(), commit);
+        reset();
+    }
+
+    long nextDeadlineNanos() {
+        return dueNanos;
+    }
+}

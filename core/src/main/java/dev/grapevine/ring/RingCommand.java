@@ -1,0 +1,21 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Command;
+
+/** Commands to {@link RingProtocol}. All but {@link HandOff} complete at once. */
+public sealed interface RingCommand extends Command {
+    /** Opens a ring, or changes its settings. */
+    record Open(String ring, RingSettings settings) implements RingCommand {}
+
+    /** Confirms that all work on the slots of this {@link RingEvent.Changed#revocation}, and of earlier ones, is over. */
+    record Released(String ring, long revocation) implements RingCommand {}
+
+    /**
+     * Gives up all keys and votes for good. Completes when the other members can do without this node, or when waiting
+     * for them is pointless. It waits for {@link Released} without a limit.
+     */
+    record HandOff() implements RingCommand {}
+
+    /** Confirms a {@link RingEvent.PersistToken}, or restores that token after a restart. */
+    record TokenPersisted(long token) implements RingCommand {}
+}

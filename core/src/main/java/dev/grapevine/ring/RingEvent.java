@@ -1,0 +1,37 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Event;
+
+/** Events of {@link RingProtocol}. */
+public sealed interface RingEvent extends Event {
+    /**
+     * The ring's state on this node has changed. What it says holds only while the latest {@link Renewed} lasts.
+     *
+     * @param owners empty while this node has no evidence of who owns what
+     * @param owned what this node owns from now on
+     * @param revocation counts the events that took slots away; the application confirms each with {@link
+     *     RingCommand.Released}
+     * @param stable whether no hand-off is in progress, as far as this node knows
+     * @param unavailableReason why this node cannot own keys now; empty if it can
+     * @param warning a problem with the ring's settings; empty if there is none
+     */
+    record Changed(
+            String ring,
+            RingSettings settings,
+            OwnerTable owners,
+            Assignment owned,
+            long revocation,
+            boolean stable,
+            String unavailableReason,
+            String warning)
+            implements RingEvent {}
+
+    /** This node's ownership now lasts until the deadline. */
+    record Renewed(String ring, Deadline until) implements RingEvent {}
+
+    /**
+     * A fencing token to fsync and then confirm with {@link RingCommand.TokenPersisted}. Published only by a node that
+     * persists its state, and rarely: one token covers the next half a million changes.
+     */
+    record PersistToken(long token) implements RingEvent {}
+}

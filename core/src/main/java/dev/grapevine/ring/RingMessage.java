@@ -1,0 +1,253 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.OpenRing;
+import dev.grapevine.ring.Configuration.Process;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.MalformedPacketException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** A message of one ring: its 48-bit id, a type tag, and the fields of the body in the order of their declaration. */
+public record RingMessage(long ring, RingMessage.Body body) implements Encodable {
+    private static final List<Body> PROTOTYPES = List.of(
+            new Claim("-", 0, 0, 0),
+            new Grant("-", 0, 0, false),
+            new Renew(0, 0, 0, Report.PROTOTYPE),
+            new Renewal(0, 0, 0, false),
+            new Prepare(0, 0),
+            new Promise(0, 0, 0, 0, Proposal.NONE, List.of(), List.of()),
+            new Accept(0, 0, Proposal.NONE),
+            new Accepted(0, 0, 0),
+            new Rejected(0, 0),
+            new Commit(Configuration.NONE),
+            new Fetch(),
+            new Poll(0, 0, 0),
+            new PollReply(0, Process.PROTOTYPE, 0, 1, 0, 0, 0));
+
+    /** The fields of a message. */
+    public sealed interface Body extends Encodable {
+        @Override
+        Body visitFields(Fields f);
+    }
+
+    /**
+     * Reads one message.
+     *
+     * @throws MalformedPacketException if the bytes are not a valid message
+     */
+    public static RingMessage decode(ByteBuffer from) {
+        return new RingMessage(0, PROTOTYPES.getFirst()).visitFields(Fields.reader(from));
+    }
+
+    @Override
+    public RingMessage visitFields(Fields f) {
+        return new RingMessage(f.u48(ring), f.typeTag(body, PROTOTYPES).visitFields(f));
+    }
+
+    private static String name(String name, Fields f) {
+        return f.string(name, 1, Member.MAX_NAME_BYTES);
+    }
+
+    /** Visits an epoch or a ballot. */
+    private static long counter(long value, Fields f) {
+        return f.varint(value, 0, f.isReading() ? Configuration.MAX_EPOCH : Long.MAX_VALUE);
+    }
+
+    private static List<Long> ids(List<Long> ids, Fields f) {
+        return f.list(ids, Configuration.MAX_ENTRIES, Long.BYTES, 0L, (id, fields) -> fields.i64(id));
+    }
+
+    // ---- without a quorum ----
+
+    /** Asks a member to release the slots in which the sender outranks it. */
+    record Claim(String member, long incarnation, long id, long membersHash) implements Body {
+        @Override
+        public Claim visitFields(Fields f) {
+            return new Claim(name(member, f), f.varint(incarnation), f.i64(id), f.i64(membersHash));
+        }
+    }
+
+    /** Confirms a {@link Claim}. An established sender has had its own claim granted by all. */
+    record Grant(String member, long generation, long claimId, boolean isEstablished) implements Body {
+        @Override
+        public Grant visitFields(Fields f) {
+            return new Grant(name(member, f), f.varint(generation), f.i64(claimId), f.flag(isEstablished));
+        }
+    }
+
+    // ---- leases ----
+
+    /**
+     * What a member wants its entry to be. It is valid for one epoch only.
+     *
+     * @param joinAs the member's name if it asks for a new entry; otherwise empty
+     * @param weight {@link Coordination#ABSENT} for no entry
+     * @param isReleased whether it has released all slots that this epoch gives to others
+     * @param isLeaving whether it also gives up its vote
+     */
+    record Report(String joinAs, int weight, int expected, boolean isReleased, boolean isLeaving) implements Encodable {
+        static final Report PROTOTYPE = new Report("", 0, 1, false, false);
+
+        @Override
+        public Report visitFields(Fields f) {
+            return new Report(
+                    f.string(joinAs, 0, Member.MAX_NAME_BYTES),
+                    f.varint(weight + 1, 0, OpenRing.MAX_WEIGHT + 1) - 1,
+                    f.varint(expected, 1, OpenRing.MAX_EXPECTED),
+                    f.flag(isReleased),
+                    f.flag(isLeaving));
+        }
+    }
+
+    /** Asks a voter for a lease. It also serves as a heartbeat, and to compare epochs. */
+    record Renew(long epoch, long process, int round, Report report) implements Body {
+        @Override
+        public Renew visitFields(Fields f) {
+            return new Renew(counter(epoch, f), f.i64(process), f.i32(round), report.visitFields(f));
+        }
+    }
+
+    /** The response to {@link Renew}, with the responder's epoch and process. */
+    record Renewal(long epoch, long process, int round, boolean isGranted) implements Body {
+        @Override
+        public Renewal visitFields(Fields f) {
+            return new Renewal(counter(epoch, f), f.i64(process), f.i32(round), f.flag(isGranted));
+        }
+    }
+
+    // ---- Paxos for the successor of the configuration with this epoch ----
+
+    /**
+     * A proposed configuration.
+     *
+     * @param evicted the processes that it removes without their consent, whose leases must therefore have ended
+     */
+    record Proposal(Configuration next, List<Long> evicted) implements Encodable {
+        static final Proposal NONE = new Proposal(Configuration.NONE, List.of());
+
+        @Override
+        public Proposal visitFields(Fields f) {
+            return new Proposal(next.visitFields(f), ids(evicted, f));
+        }
+    }
+
+    /** Phase 1a. */
+    record Prepare(long epoch, long ballot) implements Body {
+        @Override
+        public Prepare visitFields(Fields f) {
+            return new Prepare(counter(epoch, f), counter(ballot, f));
+        }
+    }
+
+    /**
+     * Phase 1b.
+     *
+     * @param acceptedBallot 0 if the voter has accepted nothing
+     * @param expired the processes whose lease has ended at this voter
+     * @param overdue those that have missed a renewal, including the expired ones
+     */
+    record Promise(
+            long epoch,
+            long ballot,
+            long voter,
+            long acceptedBallot,
+            Proposal accepted,
+            List<Long> expired,
+            List<Long> overdue)
+            implements Body {
+        @Override
+        public Promise visitFields(Fields f) {
+            return new Promise(
+                    counter(epoch, f),
+                    counter(ballot, f),
+                    f.i64(voter),
+                    counter(acceptedBallot, f),
+                    accepted.visitFields(f),
+                    ids(expired, f),
+                    ids(overdue, f));
+        }
+    }
+
+    /** Phase 2a. */
+    record Accept(long epoch, long ballot, Proposal proposal) implements Body {
+        @Override
+        public Accept visitFields(Fields f) {
+            return new Accept(counter(epoch, f), counter(ballot, f), proposal.visitFields(f));
+        }
+    }
+
+    /** Phase 2b. */
+    record Accepted(long epoch, long ballot, long voter) implements Body {
+        @Override
+        public Accepted visitFields(Fields f) {
+            return new Accepted(counter(epoch, f), counter(ballot, f), f.i64(voter));
+        }
+    }
+
+    /** The voter has promised this higher ballot. */
+    record Rejected(long epoch, long ballot) implements Body {
+        @Override
+        public Rejected visitFields(Fields f) {
+            return new Rejected(counter(epoch, f), counter(ballot, f));
+        }
+    }
+
+    /** A chosen configuration. */
+    record Commit(Configuration configuration) implements Body {
+        @Override
+        public Commit visitFields(Fields f) {
+            return new Commit(configuration.visitFields(f));
+        }
+    }
+
+    /** Asks for a {@link Commit} with the receiver's configuration. */
+    record Fetch() implements Body {
+        @Override
+        public Fetch visitFields(Fields f) {
+            return this;
+        }
+    }
+
+    // ---- cold start and recovery ----
+
+    /**
+     * Asks whether a member is without a quorum too; only such members reply.
+     *
+     * @param epoch of the sender's configuration
+     * @param nextEpoch 0 to only ask; otherwise the receiver gives up its vote for a configuration with this epoch
+     */
+    record Poll(long id, long epoch, long nextEpoch) implements Body {
+        @Override
+        public Poll visitFields(Fields f) {
+            return new Poll(f.i64(id), counter(epoch, f), counter(nextEpoch, f));
+        }
+    }
+
+    /**
+     * The reply to a {@link Poll}.
+     *
+     * @param epoch of the member's configuration
+     * @param highestToken the highest epoch that it has seen, persisted or agreed to
+     * @param waitMillis until all leases have ended that it or an earlier process of this member may have granted;
+     *     {@link #BUSY} if the member has a quorum or waits for another recovery
+     */
+    record PollReply(
+            long pollId, Process process, int weight, int expected, long epoch, long highestToken, int waitMillis)
+            implements Body {
+        static final int BUSY = -1;
+
+        @Override
+        public PollReply visitFields(Fields f) {
+            return new PollReply(
+                    f.i64(pollId),
+                    process.visitFields(f),
+                    f.varint(weight, 0, OpenRing.MAX_WEIGHT),
+                    f.varint(expected, 1, OpenRing.MAX_EXPECTED),
+                    counter(epoch, f),
+                    counter(highestToken, f),
+                    f.varint(waitMillis + 1, 0, (int) (Lease.PROMISE_NANOS / 1_000_000) + 2) - 1);
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package dev.grapevine;
+
+import dev.grapevine.membership.OpenRing;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.ring.Deadline;
+import dev.grapevine.ring.RingCommand;
+import dev.grapevine.ring.RingEvent;
+import dev.grapevine.ring.RingMembers;
+import dev.grapevine.runtime.Driver;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Holds the rings that a node has opened, passes them the machine's events, and logs their lasting problems. */
+final class RingRegistry {
+    private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
+    private static final long HANDOFF_TIMEOUT_SECONDS = 60; // for work on revoked keys to finish
+    private static final long LOG_DELAY_SECONDS = 10; // longer than a cold start or a failover
+
+    private final String node;
+    private final Driver driver;
+    private final @Nullable NodeStore store;
+    private final Map<String, Ring> rings = new ConcurrentSkipListMap<>(); // read without the lock
+    private final Map<String, List<String>> logged = new ConcurrentHashMap<>(); // by ring
+    private final Set<String> logChecks = ConcurrentHashMap.newKeySet(); // rings with a scheduled check
+    private @Nullable CompletableFuture<Void> handOff; // guarded by this
+
+    RingRegistry(String node, Driver driver, @Nullable NodeStore store) {
+        this.node = node;
+        this.driver = driver;
+        this.store = store;
+        // The process may outlive its node.
+        driver.closed()
+                .thenRunAsync(
+                        () -> rings.values().forEach(ring -> ring.listeners().onStopped()), driver.executor());
+    }
+
+    /**
+     * Validates this node's own tags.
+     *
+     * @throws IllegalArgumentException if they are invalid
+     */
+    static Tags validateTags(Map<String, String> values) {
+        Tags tags = Tags.of(values);
+        Optional<String> error = RingMembers.weightError(tags);
+        if (error.isPresent()) throw new IllegalArgumentException(error.get());
+        return tags;
+    }
+
+    /** Returns the ring with this name, and opens it if necessary. */
+    Ring open(String name) {
+        Ring ring = rings.get(name);
+        return ring != null ? ring : add(name);
+    }
+
+    private synchronized Ring add(String name) {
+        Ring existing = rings.get(name);
+        if (existing != null) return existing;
+        if (rings.size() == OpenRing.MAX_PER_MEMBER)
+            throw new IllegalStateException("cannot open ring " + name + ": a node can open at most " + rings.size()
+                    + " rings; use several keys of one ring instead");
+        Ring ring = new Ring(name, driver);
+        rings.put(name, ring); // before the machine's first event for it
+        try {
+            ring.open();
+        } catch (RuntimeException e) {
+            rings.remove(name);
+            throw e;
+        }
+        return ring;
+    }
+
+    /** Returns the ring with this name; null if this node has not opened it. */
+    @Nullable
+    Ring find(String name) {
+        return rings.get(name);
+    }
+
+    /** Called on the event loop. */
+    void onEvent(RingEvent event) {
+        switch (event) {
+            case RingEvent.Changed changed -> {
+                Ring ring = rings.get(changed.ring());
+                if (ring == null) return;
+                ring.onChanged(changed);
+                if (!problems(ring).equals(logged.getOrDefault(ring.name(), List.of()))) scheduleLog(ring);
+            }
+            case RingEvent.Renewed(String name, Deadline until) -> {
+                Ring ring = rings.get(name);
+                if (ring != null) ring.onRenewed(until);
+            }
+            case RingEvent.PersistToken(long token) -> driver.executor().execute(() -> confirmWhenFlushed(token));
+        }
+    }
+
+    // The store has appended the token already. If the fsync or the command fails, the machine asks again.
+    private void confirmWhenFlushed(long token) {
+        if (store != null && !driver.closed().isDone())
+            driver.adopt(store.flush()).thenRun(() -> driver.post(new RingCommand.TokenPersisted(token)));
+    }
+
+    private static List<String> problems(Ring ring) {
+        return Stream.concat(ring.unavailableReason().stream(), ring.configWarning().stream())
+                .toList();
+    }
+
+    private void scheduleLog(Ring ring) {
+        if (!logChecks.add(ring.name())) return;
+        List<String> before = problems(ring);
+        driver.executor()
+                .execute(() -> driver.<Void>promise()
+                        .completeOnTimeout(null, LOG_DELAY_SECONDS, TimeUnit.SECONDS)
+                        .thenRunAsync(() -> log(ring, before), driver.executor()));
+    }
+
+    private void log(Ring ring, List<String> before) {
+        logChecks.remove(ring.name());
+        if (driver.closed().isDone()) return;
+        List<String> now = problems(ring);
+        if (!now.equals(before)) {
+            scheduleLog(ring);
+            return;
+        }
+        List<String> previous = logged.getOrDefault(ring.name(), List.of());
+        logged.put(ring.name(), now);
+        for (String problem : now) if (!previous.contains(problem)) LOG.warn("{}: {}", node, problem);
+        if (now.isEmpty() && !previous.isEmpty()) LOG.info("{}: {} has recovered", node, ring);
+    }
+
+    /** Returns whether the current thread is running application code that a hand-off waits for. */
+    boolean waitsForThisThread() {
+        return rings.values().stream().anyMatch(ring -> ring.listeners().waitsForThisThread());
+    }
+
+    /**
+     * Hands off this node's keys and votes, and stops acquiring new ones.
+     *
+     * @return completes normally: when peers can do without this node, or after one minute
+     */
+    synchronized CompletableFuture<Void> handOff() {
+        if (handOff == null)
+            // If the command is rejected, the node's leases run out instead.
+            handOff = driver.command(new RingCommand.HandOff())
+                    .<Void>handle((result, error) -> null)
+                    .completeOnTimeout(null, HANDOFF_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return handOff;
+    }
+}

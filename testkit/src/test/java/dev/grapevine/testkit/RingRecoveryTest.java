@@ -1,0 +1,113 @@
+package dev.grapevine.testkit;
+
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.membership.Status;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A ring with a quorum at a cold start, and after it has lost a majority of its voters. */
+class RingRecoveryTest {
+    private static final Duration RECOVERY = ofSeconds(15);
+
+    @GrapevineTest(nodes = 5, seeds = 5, joined = false)
+    void membersThatStartTogetherOwnKeysAfterOneLease(SimulatedCluster cluster) {
+        new OwnershipMonitor(cluster, 5).awaitOwners(ofSeconds(5));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aSingleMemberIsItsOwnQuorum(SimulatedCluster cluster) {
+        new OwnershipMonitor(cluster, 1).awaitOwners(ofSeconds(5));
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 2)
+    void aRingStartsWithAMajorityAndNotBefore(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = new OwnershipMonitor(cluster, 5);
+        cluster.always("nobody owns a key", ofSeconds(30), monitor::noneOwned);
+        assertThat(monitor.ring(0).unavailableReason())
+                .contains("ring leader is unavailable: no quorum: 3 members are needed and 2 can be reached");
+        cluster.add();
+        monitor.awaitOwners(ofSeconds(5));
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 3)
+    void aRingStopsWhenTooManyHaveLeftAndResumesWithANewMember(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        for (int i = 4; i >= 2; i--) cluster.node(i).close();
+        monitor.runFor(ofSeconds(4));
+        cluster.always("nobody owns a key", ofSeconds(20), monitor::noneOwned);
+        cluster.add();
+        monitor.awaitOwners(ofSeconds(2));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 5)
+    void aMajorityThatRestartsUnderItsNamesRecoversTheRing(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        cluster.crash(1);
+        cluster.crash(2);
+        monitor.runFor(ofSeconds(cluster.random().nextInt(60)));
+        cluster.start(1);
+        monitor.awaitOwners(RECOVERY);
+        cluster.start(2);
+        cluster.eventually("the third takes part", ofSeconds(3), monitor.ring(2)::isStable);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aMajorityThatReturnsUnderNewNamesNeedsForceLeave(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        cluster.crash(1);
+        cluster.crash(2);
+        cluster.add();
+        cluster.add();
+        monitor.runFor(ofSeconds(4));
+        cluster.always("nobody owns a key", ofMinutes(1), monitor::noneOwned);
+        assertThat(monitor.ring(3).unavailableReason())
+                .contains(
+                        "ring leader is unavailable: no quorum: these unreachable members may have one: node-1, node-2;"
+                                + " if they are gone for good, remove them with forceLeave");
+        assertThat(cluster.node(4).member("node-2").orElseThrow().status()).isEqualTo(Status.FAILED);
+        cluster.node(4).forceLeave("node-1").join();
+        cluster.node(4).forceLeave("node-2").join();
+        monitor.awaitOwners(RECOVERY);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 5)
+    void membersThatAllLeaveAtOnceHandTheirVotesToTheNewOnes(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        for (int i = 0; i < 3; i++) cluster.add();
+        monitor.runFor(ofSeconds(1));
+        for (int i = 0; i < 3; i++) cluster.after(Duration.ZERO, cluster.node(i)::close);
+        monitor.runFor(ofSeconds(5));
+        assertThat(monitor.allOwned()).isTrue();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void tokensGrowAcrossARestartOfAllMembersIfTheClocksDo(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        for (int i = 0; i < 3; i++) cluster.crash(i);
+        for (int i = 0; i < 3; i++) cluster.start(i);
+        monitor.awaitOwners(RECOVERY);
+    }
+
+    @Test
+    void tokensGrowWhateverTheClocksDoIfAMajorityKeepsItsDisk(@TempDir Path directory) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            int[] starts = {0};
+            cluster.settings(i -> Grapevine.builder("node-" + i)
+                    .dataDirectory(directory.resolve(i == 0 ? "lost-" + starts[0]++ : "kept-" + i)));
+            cluster.awaitJoined();
+            OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+            for (int i = 0; i < 3; i++) {
+                cluster.crash(i);
+                cluster.simulation().setWallOffset(cluster.simulation().hosts().get(i), -86_400_000);
+            }
+            for (int i = 0; i < 2; i++) cluster.start(i);
+            monitor.awaitOwners(RECOVERY);
+        }
+    }
+}
