@@ -32,8 +32,9 @@ public final class Query {
      *
      * @param targets number of members that the query was addressed to
      * @param acknowledged names of the members that acknowledged receiving it
+     * @param missing names of the targets that did not respond in time, sorted
      */
-    public record Result(int targets, List<String> acknowledged, List<Response> responses) {}
+    public record Result(int targets, List<String> acknowledged, List<Response> responses, List<String> missing) {}
 
     /** An incoming query. Respond at most once. */
     public static final class Request {
@@ -142,7 +143,8 @@ public final class Query {
                     List<Response> responses = new ArrayList<>();
                     for (QueryProtocol.MemberResponse response : result.responses())
                         responses.add(new Response(response.member(), response.payload()));
-                    return new Result(result.recipients(), result.acknowledged(), List.copyOf(responses));
+                    return new Result(
+                            result.recipients(), result.acknowledged(), List.copyOf(responses), result.missing());
                 });
     }
 }

@@ -49,7 +49,7 @@ public final class Topic {
     /**
      * The delivery status of a message.
      *
-     * @param received number of members known to have received it
+     * @param received number of live members known to have received it
      * @param members number of live members
      */
     public record Delivery(int received, int members) {}
@@ -62,7 +62,8 @@ public final class Topic {
 
     /** A message that this node has published. */
     public static final class Publication {
-        private static final long FIRST_POLL_MILLIS = 4;
+        private static final long MIN_POLL_NANOS = 4_000_000;
+        private static final long MAX_POLL_NANOS = 1_000_000_000;
 
         private final PublisherId publisher;
         private final long sequence;
@@ -80,37 +81,64 @@ public final class Topic {
         }
 
         /**
-         * Returns how many members have acknowledged this message so far. The first call requests the acknowledgements.
-         * Fails with {@link RejectedException} after the retention window. {@link Guarantee#BEST_EFFORT} messages are
-         * not acknowledged.
+         * Returns how many live members have acknowledged this message so far. The first call requests the
+         * acknowledgements. A member acknowledges once the message is queued for its subscribers; one that lost it never
+         * does. Fails with {@link RejectedException} after the retention window. {@link Guarantee#BEST_EFFORT} messages
+         * are not acknowledged.
          */
         public CompletableFuture<Delivery> delivery() {
-            return driver.command(new TopicCommand.CountDeliveries(publisher, sequence), result -> {
-                TopicCommand.Delivery now = (TopicCommand.Delivery) result;
-                return new Delivery(now.received(), now.members());
-            });
+            return count().thenApply(
+                            now -> new Delivery(now.members() - now.missing().size(), now.members()));
+        }
+
+        private CompletableFuture<TopicCommand.Delivery> count() {
+            return driver.command(
+                    new TopicCommand.CountDeliveries(publisher, sequence), TopicCommand.Delivery.class::cast);
+        }
+
+        /** Like {@link #deliveredToAll(Duration)}, with a timeout of 30 seconds. */
+        public CompletableFuture<Delivery> deliveredToAll() {
+            return deliveredToAll(Waits.DEFAULT_TIMEOUT);
         }
 
         /**
-         * Returns a future that completes when all live members have acknowledged this message. Fails like {@link
-         * #delivery}.
+         * Returns a future that completes when every member that this node considers live has acknowledged this message.
+         * A node with seeds must first contact another member.
+         *
+         * @param timeout after which it fails with a {@link ClusterTimeoutException} that names the missing members, as
+         *     it does if the message expires meanwhile. Otherwise it fails like {@link #delivery}
          */
-        public CompletableFuture<Delivery> deliveredToAll() {
+        public CompletableFuture<Delivery> deliveredToAll(Duration timeout) {
             if (publisher.guarantee() == Guarantee.BEST_EFFORT)
                 return CompletableFuture.failedFuture(
                         new RejectedException("BEST_EFFORT messages are not acknowledged; use RELIABLE or FIFO"));
-            return deliveredToAll(FIRST_POLL_MILLIS);
+            long startNanos = driver.nowNanos();
+            long timeoutNanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
+            return count().thenCompose(now -> poll(now, startNanos, timeoutNanos));
         }
 
-        private CompletableFuture<Delivery> deliveredToAll(long backoffMillis) {
-            return delivery()
-                    .thenCompose(now -> now.received() >= now.members()
-                            ? CompletableFuture.completedFuture(now)
-                            : driver.<Void>promise()
-                                    .completeOnTimeout(null, backoffMillis, TimeUnit.MILLISECONDS)
-                                    .thenComposeAsync(
-                                            ignored -> deliveredToAll(Math.min(2 * backoffMillis, 1_000)),
-                                            driver.executor()));
+        private CompletableFuture<Delivery> poll(TopicCommand.Delivery last, long startNanos, long timeoutNanos) {
+            if (last.missing().isEmpty() && !last.isJoining())
+                return CompletableFuture.completedFuture(new Delivery(last.members(), last.members()));
+            long waitedNanos = driver.nowNanos() - startNanos;
+            if (waitedNanos >= timeoutNanos) throw notDelivered("within " + timeoutNanos / 1_000_000 + " ms", last);
+            long delayNanos =
+                    Math.min(Math.clamp(waitedNanos, MIN_POLL_NANOS, MAX_POLL_NANOS), timeoutNanos - waitedNanos);
+            return driver.<Void>promise()
+                    .completeOnTimeout(null, delayNanos, TimeUnit.NANOSECONDS)
+                    .thenComposeAsync(ignored -> count(), driver.executor())
+                    .exceptionallyCompose(error -> CompletableFuture.failedFuture(
+                            error.getCause() instanceof RejectedException rejected
+                                    ? notDelivered("(" + rejected.getMessage() + ")", last)
+                                    : error))
+                    .thenCompose(now -> poll(now, startNanos, timeoutNanos));
+        }
+
+        private ClusterTimeoutException notDelivered(String when, TopicCommand.Delivery last) {
+            return new ClusterTimeoutException(
+                    "message " + sequence + " on topic " + publisher.topic() + " was not acknowledged by all members "
+                            + when + (last.isJoining() ? ": no seed has responded yet" : ""),
+                    last.missing());
         }
     }
 

@@ -44,8 +44,10 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
      *
      * @param recipients number of members queried
      * @param acknowledged names of the members that acked the request
+     * @param missing names of the members that did not respond, sorted
      */
-    public record Result(int recipients, List<String> acknowledged, List<MemberResponse> responses) {}
+    public record Result(
+            int recipients, List<String> acknowledged, List<MemberResponse> responses, List<String> missing) {}
 
     /** One member's response. */
     public record MemberResponse(String member, byte[] payload) {}
@@ -256,7 +258,11 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
                 new Result(
                         query.recipients.size(),
                         List.copyOf(query.acknowledged),
-                        List.copyOf(query.responses.values()))));
+                        List.copyOf(query.responses.values()),
+                        query.recipients.stream()
+                                .filter(name -> !query.responses.containsKey(name))
+                                .sorted()
+                                .toList())));
     }
 
     // ---- incoming queries

@@ -4,7 +4,9 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.topic.TopicContext.MessageId;
 import dev.grapevine.topic.TopicContext.Timer;
+import dev.grapevine.topic.TopicMessage.Available;
 import dev.grapevine.topic.TopicMessage.Gone;
+import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
@@ -285,7 +287,7 @@ final class GapRepair {
             if (!isInAntiEntropy(log, context.evictedBeforeNanos)) continue;
             long idleNanos = log.touchedNanos + 4 * context.settings.settleNanos();
             boolean isIdle = context.nowNanos >= idleNanos;
-            if (isIdle) hash ^= Hash.mix(log.key ^ Hash.mix(log.contiguousUpTo));
+            if (isIdle) hash ^= hash(log, log.contiguousUpTo);
             digestUntilNanos = Math.min(digestUntilNanos, isIdle ? antiEntropyUntilNanos(log) : idleNanos);
         }
         digest = Long.hashCode(hash);
@@ -293,6 +295,17 @@ final class GapRepair {
 
     private long watermark(PublisherLog log) {
         return log.watermarkAt(context.nowNanos - context.settings.settleNanos());
+    }
+
+    // A watermark stops at the first gap. If nobody can fill that, what follows it must be compared separately.
+    private List<Available> beyondGap(PublisherLog log) {
+        return log.beyondGap(context.nowNanos - context.settings.settleNanos(), CATCH_UP_BATCH);
+    }
+
+    private long hash(PublisherLog log, long watermark) {
+        long hash = Hash.mix(log.key ^ Hash.mix(watermark));
+        for (Available run : beyondGap(log)) hash = Hash.join(hash, Hash.join(run.first(), run.sequence()));
+        return hash;
     }
 
     /** Starts a comparison with {@code peer}. */
@@ -314,8 +327,7 @@ final class GapRepair {
     private List<Integer> hashes(int count, long sinceNanos) {
         int[] hashes = new int[count];
         for (PublisherLog log : context.logs.values())
-            if (isInAntiEntropy(log, sinceNanos))
-                hashes[(int) log.key & count - 1] ^= (int) Hash.mix(log.key ^ Hash.mix(watermark(log)));
+            if (isInAntiEntropy(log, sinceNanos)) hashes[(int) log.key & count - 1] ^= (int) hash(log, watermark(log));
         return Arrays.stream(hashes).boxed().toList();
     }
 
@@ -332,6 +344,12 @@ final class GapRepair {
             if (isInAntiEntropy(log, sinceNanos) && !local.get(hash).equals(remote.get(hash))) differing.add(log);
         }
         sendWatermarks(from, differing);
+        for (PublisherLog log : differing)
+            context.send(
+                    from,
+                    beyondGap(log),
+                    TopicMessage.MAX_ENTRIES / CATCH_UP_BATCH,
+                    runs -> new TopicMessage.Announce(Urgency.LAZY, runs));
     }
 
     /**
@@ -457,8 +475,9 @@ final class GapRepair {
         log.newestNanos = Math.max(log.newestNanos, publishedNanos - suspendedNanos);
         log.onEvicted(publishedNanos, suspendedNanos);
         if (last > log.highestSequence) log.lossReportedNanos = context.nowNanos;
-        // Messages from before this node joined are not a loss.
-        if (publishedNanos < context.joinedNanos || publishedNanos <= log.sinceNanos) store.skip(log, last);
+        // Messages from before this node joined are not a loss, unless they leave a hole in what it delivered.
+        if (publishedNanos < context.joinedNanos && !log.gapFollowsMessage() || publishedNanos <= log.sinceNanos)
+            store.skip(log, last);
         else store.reportLostUpTo(log, last);
     }
 }

@@ -150,10 +150,14 @@ final class MessageStore {
         skip(log, last);
     }
 
-    /** Skips the messages before this one. They are not reported as lost if even this one predates the node's join. */
+    /**
+     * Skips the messages before this one. They are not reported as lost if even this one predates the node's join,
+     * unless it received the one before them.
+     */
     private void skipBefore(PublisherLog log, long sequence) {
         PublisherLog.Retained next = log.retained.get(sequence);
-        if (next != null && next.publishedNanos < context.joinedNanos) skip(log, sequence - 1);
+        if (next != null && next.publishedNanos < context.joinedNanos && !log.gapFollowsMessage())
+            skip(log, sequence - 1);
         else reportLostUpTo(log, sequence - 1);
     }
 
@@ -165,6 +169,7 @@ final class MessageStore {
 
     /** Handles a large message whose content is lost on all members. */
     void onContentLost(PublisherLog log, long sequence) {
+        log.skippedUpTo = Math.max(log.skippedUpTo, sequence);
         if (log.isReliable()) publishLost(log, sequence, sequence);
         if (!log.isFifo() || log.deliveredUpTo + 1 != sequence) return;
         log.deliveredUpTo++;

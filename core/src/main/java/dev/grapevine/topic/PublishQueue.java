@@ -6,9 +6,11 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.topic.TopicCommand.Delivery;
 import dev.grapevine.topic.TopicContext.Task;
+import dev.grapevine.topic.TopicMessage.Report;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,10 +25,10 @@ final class PublishQueue {
     private static final class LocalTopic {
         final PublisherLog log;
         final ArrayDeque<Queued> queued = new ArrayDeque<>();
-        final Map<Address, Long> reported =
-                new LinkedHashMap<>(); // highest contiguous sequence number that each member has reported
+        final Map<String, Report> reported = new LinkedHashMap<>(); // the latest of each live member, by name
         long firstPublishNanos = Long.MIN_VALUE;
         long inquireNanos = Long.MIN_VALUE; // earliest time of the next inquiry
+        long lowestAsked = Long.MAX_VALUE; // the lowest sequence number counted since the last inquiry
 
         LocalTopic(PublisherLog log) {
             this.log = log;
@@ -34,7 +36,6 @@ final class PublishQueue {
     }
 
     private static final int MAX_QUEUED = 50_000;
-    private static final int MAX_REPORTERS = 100_000;
     private static final int MAX_INQUIRIES = 1_024;
 
     private final TopicContext context;
@@ -174,17 +175,29 @@ final class PublishQueue {
                     new Effect.Reject<>(command, "message " + request.sequence() + " is no longer retained"));
             return;
         }
-        int received = 1;
-        for (long low : topic.reported.values()) if (low >= request.sequence()) received++;
-        context.effects.add(
-                new Effect.Complete<>(command, new Delivery(request.sequence(), received, context.liveMembers)));
-        if (received >= context.liveMembers || context.nowNanos < topic.inquireNanos) return;
+        int members = 1;
+        List<String> missing = new ArrayList<>();
+        for (Member member : context.node().freshSnapshot().members()) {
+            if (!member.isLive() || member.name().equals(context.self)) continue;
+            members++;
+            Report report = topic.reported.get(member.name());
+            if (report == null || report.first() > request.sequence() || report.last() < request.sequence())
+                missing.add(member.name());
+        }
+        Delivery delivery = new Delivery(
+                request.sequence(), members, missing, context.node().isJoining());
+        context.effects.add(new Effect.Complete<>(command, delivery));
+        if (missing.isEmpty()) return;
+        topic.lowestAsked = Math.min(topic.lowestAsked, request.sequence());
+        if (context.nowNanos < topic.inquireNanos) return;
         topic.inquireNanos = context.nowNanos + context.settings.ackTimeoutNanos();
-        context.effects.add(new Effect.Broadcast<>(new TopicMessage.Inquire(topic.log.key, request.sequence())));
+        context.effects.add(new Effect.Broadcast<>(new TopicMessage.Inquire(topic.log.key, topic.lowestAsked)));
+        topic.lowestAsked = Long.MAX_VALUE;
     }
 
     void onInquiry(TopicMessage.Inquire inquiry) {
-        pendingInquiries.merge(inquiry.publisher(), inquiry.sequence(), Math::max);
+        // The lowest one counts: a later message that is late must not hide an earlier one. The publisher asks again.
+        pendingInquiries.merge(inquiry.publisher(), inquiry.sequence(), Math::min);
         if (pendingInquiries.size() > MAX_INQUIRIES) pendingInquiries.pollFirstEntry();
         PublisherLog log = context.logs.get(inquiry.publisher());
         if (log != null) report(log);
@@ -200,17 +213,29 @@ final class PublishQueue {
         Member publisher = context.node().member(log.publisher.origin());
         if (low < sequence || publisher == null) return;
         pendingInquiries.remove(log.key);
-        context.send(publisher.address(), new TopicMessage.Report(log.key, low));
+        if (low <= log.skippedUpTo) return; // a message that was given up does not count as received
+        Report report = new Report(log.key, context.self, context.node().self().generation(), log.skippedUpTo + 1, low);
+        context.send(publisher.address(), report);
     }
 
-    void onReport(Address from, TopicMessage.Report report) {
+    void onReport(Report report) {
         PublisherLog log = context.logs.get(report.publisher());
         LocalTopic topic = log == null ? null : topics.get(log.publisher.withGeneration(0));
-        if (topic != null && topic.log == log && topic.reported.size() < MAX_REPORTERS)
-            topic.reported.merge(from, Math.min(report.low(), log.highestSequence), Math::max);
+        Member member = context.node().member(report.member());
+        // A report may arrive after its sender has failed or restarted.
+        if (topic == null
+                || topic.log != log
+                || member == null
+                || !member.isLive()
+                || member.generation() != report.generation()) return;
+        long last = Math.min(report.last(), log.highestSequence);
+        topic.reported.merge(
+                member.name(),
+                new Report(log.key, member.name(), member.generation(), report.first(), last),
+                (older, newer) -> newer.last() >= older.last() ? newer : older);
     }
 
-    void onLeft(Address member) {
+    void onLeft(String member) {
         for (LocalTopic topic : topics.values()) topic.reported.remove(member);
     }
 }

@@ -101,6 +101,7 @@ final class PublisherLog {
     private final ArrayList<Link> links = new ArrayList<>(0); // few, so a search is faster than a map
     // Every message up to this sequence number was seen or skipped; 0 until the oldest retained message is known.
     long contiguousUpTo;
+    long skippedUpTo; // the highest sequence number that was given up without its payload
     private long watermark; // cached result of watermarkAt
     int evictedEarly; // messages evicted out of arrival order
     long highestSequence;
@@ -181,14 +182,40 @@ final class PublisherLog {
         highestSequence = contiguousUpTo;
         deliveredUpTo = Math.min(deliveredUpTo, contiguousUpTo);
         watermark = Math.min(watermark, contiguousUpTo);
+        skippedUpTo = Math.min(skippedUpTo, contiguousUpTo);
     }
 
     /** Skips all missing messages up to {@code sequence}. */
     void skipTo(long sequence) {
+        long lastMissing = sequence;
+        while (outOfOrder.contains(lastMissing)) lastMissing--;
+        if (lastMissing > contiguousUpTo) skippedUpTo = Math.max(skippedUpTo, lastMissing);
         highestSequence = Math.max(highestSequence, sequence);
         contiguousUpTo = Math.max(contiguousUpTo, sequence);
         outOfOrder.headSet(sequence, true).clear();
         advanceContiguous();
+    }
+
+    /** Returns whether this node received the message just before its first gap, so that its subscribers see a hole. */
+    boolean gapFollowsMessage() {
+        return contiguousUpTo > skippedUpTo;
+    }
+
+    /** Returns the runs of retained messages beyond the first gap that arrived by {@code nanos}, each at most so long. */
+    List<Available> beyondGap(long nanos, int maxLength) {
+        if (outOfOrder.isEmpty()) return List.of();
+        List<Available> runs = new ArrayList<>();
+        for (Map.Entry<Long, Retained> entry : retained.subMap(contiguousUpTo, false, contiguousUpTo + MAX_AHEAD, true)
+                .entrySet()) {
+            if (entry.getValue().receivedNanos > nanos) continue;
+            long sequence = entry.getKey();
+            boolean continues = !runs.isEmpty()
+                    && runs.getLast().sequence() == sequence - 1
+                    && runs.getLast().before() + 1 < maxLength;
+            int before = continues ? runs.removeLast().before() + 1 : 0;
+            runs.add(new Available(key, sequence, entry.getValue().hops, before));
+        }
+        return runs;
     }
 
     /** Records the eviction of a message that was published at that time. */

@@ -3,6 +3,7 @@ package dev.grapevine.topic;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.transfer.Content;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The application's commands about topics. */
@@ -43,8 +44,9 @@ public sealed interface TopicCommand extends Command {
     /**
      * How many members have a message.
      *
-     * @param received members that have reported it, plus this node
-     * @param members current number of live members
+     * @param members current number of live members, including this node
+     * @param missing the names of those that have not reported it
+     * @param isJoining whether this node has yet to learn of the other members
      */
-    record Delivery(long sequence, int received, int members) {}
+    record Delivery(long sequence, int members, List<String> missing, boolean isJoining) {}
 }

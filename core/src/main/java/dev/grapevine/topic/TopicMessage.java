@@ -215,11 +215,19 @@ public sealed interface TopicMessage extends Encodable {
         }
     }
 
-    /** Reports to the publisher that the sender has every message up to sequence number {@code low}. */
-    record Report(long publisher, long low) implements TopicMessage {
+    /**
+     * Reports to the publisher that this process of a member has received messages {@code first..last}, with their
+     * payloads.
+     */
+    record Report(long publisher, String member, long generation, long first, long last) implements TopicMessage {
         @Override
         public Report visitBody(Fields f) {
-            return new Report(f.i64(publisher), f.varint(low, 0, MAX_SEQUENCE));
+            return new Report(
+                    f.i64(publisher),
+                    f.string(member, 1, PublisherId.MAX_ORIGIN_BYTES),
+                    f.varint(generation, 0, MAX_SEQUENCE),
+                    f.varint(first, 1, MAX_SEQUENCE),
+                    f.varint(last, 1, MAX_SEQUENCE));
         }
     }
 
@@ -246,7 +254,7 @@ public sealed interface TopicMessage extends Encodable {
                 new Gone(PUBLISHER, 1, 0, 0),
                 new Inquire(0, 1),
                 new Transfer(new TransferMessage.Absent(ContentId.NONE)),
-                new Report(0, 0));
+                new Report(0, "-", 0, 1, 1));
     }
 
     /** Visits the fields that follow the type tag. */

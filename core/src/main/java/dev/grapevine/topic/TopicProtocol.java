@@ -122,16 +122,26 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     @Override
     public List<SequenceRange> syncRanges() {
         List<SequenceRange> ranges = new ArrayList<>();
-        for (PublisherLog log : context.logs.values())
-            if (log.isReliable() && !log.retained.isEmpty() && log.contiguousUpTo > 0)
-                ranges.add(new SequenceRange(log.key, 1, log.contiguousUpTo));
+        for (PublisherLog log : context.logs.values()) {
+            if (!log.isReliable() || log.retained.isEmpty()) continue;
+            if (log.contiguousUpTo > 0) ranges.add(new SequenceRange(log.key, 1, log.contiguousUpTo));
+            for (Available run : log.beyondGap(Long.MAX_VALUE, PublisherLog.MAX_AHEAD))
+                ranges.add(new SequenceRange(log.key, run.first(), run.sequence()));
+        }
         return ranges;
     }
 
     @Override
     public boolean contains(SequenceRange range) {
         PublisherLog log = context.logs.get(range.source());
-        return log != null && (log.local || log.contiguousUpTo >= range.last());
+        if (log == null) return false;
+        if (log.local || log.contiguousUpTo >= range.last()) return true;
+        return range.first() > log.contiguousUpTo
+                && range.first() <= range.last()
+                && log.outOfOrder
+                                .subSet(range.first(), true, range.last(), true)
+                                .size()
+                        > range.last() - range.first();
     }
 
     @Override
@@ -200,7 +210,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         if (context.joinedNanos == Long.MAX_VALUE && !context.neighbors.isEmpty())
             context.joinedNanos = context.nowNanos;
         if (!member.isLive() || restarted) {
-            publishQueue.onLeft(address);
+            publishQueue.onLeft(member.name());
             largeMessages.transfers.onPeerDown(address, context.nowNanos);
         }
         context.liveMembers = Math.max(1, context.node().liveMembers());
@@ -270,7 +280,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             }
             case TopicMessage.Gone gone -> gapRepair.onGone(from, gone);
             case TopicMessage.Inquire inquiry -> publishQueue.onInquiry(inquiry);
-            case TopicMessage.Report report -> publishQueue.onReport(from, report);
+            case TopicMessage.Report report -> publishQueue.onReport(report);
             case TopicMessage.Transfer(TransferMessage transfer) ->
                 largeMessages.transfers.onMessage(from, transfer, context.nowNanos);
         }

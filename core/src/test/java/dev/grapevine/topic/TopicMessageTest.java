@@ -53,7 +53,7 @@ class TopicMessageTest {
             new TopicMessage.Gone(PUBLISHER, 9, 60_000, 0),
             new TopicMessage.Transfer(new TransferMessage.Absent(CONTENT)),
             new TopicMessage.Inquire(11, 1),
-            new TopicMessage.Report(11, 0));
+            new TopicMessage.Report(11, "b", 7, 2, 3));
 
     private static byte[] bytes(TopicMessage message) {
         ByteBuffer buffer = ByteBuffer.allocate(message.sizeBytes());

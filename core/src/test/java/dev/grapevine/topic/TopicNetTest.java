@@ -642,7 +642,7 @@ class TopicNetTest {
         net.submit(3, new TopicCommand.CountDeliveries(publisherId, 1));
         net.run(50 * MS);
         var response = net.submit(3, new TopicCommand.CountDeliveries(publisherId, 1));
-        assertThat(response.result()).isEqualTo(new TopicCommand.Delivery(1, 50, 50));
+        assertThat(response.result()).isEqualTo(new TopicCommand.Delivery(1, 50, List.of(), false));
     }
 
     @Test

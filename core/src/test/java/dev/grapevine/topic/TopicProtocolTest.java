@@ -64,7 +64,10 @@ class TopicProtocolTest {
 
         @Override
         public @Nullable Member member(String name) {
-            return null;
+            return PEERS.stream()
+                    .filter(peer -> peer.name().equals(name))
+                    .findFirst()
+                    .orElse(null);
         }
 
         @Override
@@ -79,7 +82,7 @@ class TopicProtocolTest {
 
         @Override
         public MemberSnapshot freshSnapshot() {
-            return MemberSnapshot.EMPTY;
+            return MemberSnapshot.of(PEERS, "a");
         }
 
         @Override
@@ -87,6 +90,12 @@ class TopicProtocolTest {
             return 1_200;
         }
     }
+
+    private static final List<Member> PEERS = List.of(
+            member(B, Status.ALIVE),
+            member(C, Status.ALIVE),
+            member(D, Status.ALIVE),
+            member(Address.loopback(99), Status.FAILED));
 
     private TopicProtocol node =
             new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 64 << 20, 86_400_000L * MS, true));
@@ -403,13 +412,20 @@ class TopicProtocolTest {
         publish(Guarantee.RELIABLE, BYTES, 0);
         assertThat(countDeliveries(10 * MS))
                 .containsExactly(
-                        new Effect.Complete<>(8, new TopicCommand.Delivery(1, 1, 4)),
+                        new Effect.Complete<>(
+                                8,
+                                new TopicCommand.Delivery(
+                                        1, 4, List.of(B.toString(), C.toString(), D.toString()), false)),
                         new Effect.Broadcast<>(new Inquire(LOCAL.key(), 1)));
-        receive(B, new Report(LOCAL.key(), 1), 11 * MS);
-        receive(B, new Report(LOCAL.key(), 1), 11 * MS);
-        receive(C, new Report(LOCAL.key(), 999), 14 * MS); // capped at the last published sequence number
+        receive(B, new Report(LOCAL.key(), B.toString(), 1, 1, 1), 11 * MS);
+        receive(B, new Report(LOCAL.key(), B.toString(), 1, 1, 1), 11 * MS);
+        receive(C, new Report(LOCAL.key(), C.toString(), 1, 1, 999), 14 * MS); // capped at the last published one
+        receive(D, new Report(LOCAL.key(), D.toString(), 0, 1, 1), 14 * MS); // from an earlier process
+        Member failed = PEERS.getLast();
+        receive(failed.address(), new Report(LOCAL.key(), failed.name(), 1, 1, 1), 14 * MS);
         assertThat(countDeliveries(15 * MS))
-                .containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(1, 3, 4)));
+                .containsExactly(
+                        new Effect.Complete<>(8, new TopicCommand.Delivery(1, 4, List.of(D.toString()), false)));
     }
 
     private List<Effect<TopicMessage>> countDeliveries(long nowNanos) {

@@ -1,0 +1,104 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Topic;
+import dev.grapevine.sim.Partition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Receipts claim only what is known, and a wait for them ends by naming who is missing. */
+class DeliveryReceiptTest {
+    private static final byte[] NEEDS_TCP = new byte[20_000];
+
+    /** Keeps node-1 alive, but from getting large messages. */
+    private static Partition blockTcp(SimulatedCluster cluster) {
+        Partition noTcp = new Partition.Groups(new int[] {0, 1});
+        cluster.simulation().network().partition(noTcp, Partition.Scope.TCP);
+        return noTcp;
+    }
+
+    private static List<String> missing(CompletableFuture<?> wait) {
+        assertThatThrownBy(wait::join).hasCauseInstanceOf(ClusterTimeoutException.class);
+        return ((ClusterTimeoutException) wait.exceptionNow()).missing();
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 3)
+    void aFailedMemberDoesNotStandInForALiveOne(SimulatedCluster cluster) {
+        blockTcp(cluster);
+        Topic.Publication publication =
+                cluster.node(0).topic("t").publish(NEEDS_TCP).join();
+        Duration start = cluster.now();
+        CompletableFuture<Topic.Delivery> all = publication.deliveredToAll();
+        cluster.runFor(Duration.ofSeconds(2));
+
+        // Its reports still arrive, but it gets no probe and is declared failed.
+        for (int i = 0; i < 3; i++) cluster.oneWay(i, 3);
+
+        assertThat(missing(all)).containsExactly("node-1");
+        assertThat(cluster.now().minus(start)).isEqualTo(Duration.ofSeconds(30));
+        assertThat(publication.delivery().join()).isEqualTo(new Topic.Delivery(2, 3));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void theWaitEndsWhenTheMessageExpires(SimulatedCluster cluster) {
+        Topic topic = cluster.node(0).topic("t");
+        blockTcp(cluster);
+        Topic.Publication stuck =
+                topic.withRetention(Duration.ofSeconds(5)).publish(NEEDS_TCP).join();
+
+        assertThat(missing(stuck.deliveredToAll())).containsExactly("node-1");
+        assertThat(cluster.now()).isLessThan(Duration.ofSeconds(10));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aLateMessageDoesNotHideTheReceiptOfAnEarlierOne(SimulatedCluster cluster) {
+        blockTcp(cluster);
+        Topic topic = cluster.node(0).topic("t");
+        Topic.Publication small = topic.publish("small").join();
+        CompletableFuture<Topic.Delivery> large =
+                topic.publish(NEEDS_TCP).join().deliveredToAll(Duration.ofSeconds(10));
+        cluster.runFor(Duration.ofMillis(500));
+
+        assertThat(small.deliveredToAll(Duration.ofSeconds(5)).join()).isEqualTo(new Topic.Delivery(3, 3));
+        assertThat(missing(large)).containsExactly("node-1");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aMemberThatGaveAMessageUpDoesNotAcknowledgeIt(SimulatedCluster cluster) {
+        blockTcp(cluster);
+        Topic topic = cluster.node(0).topic("t").withRetention(Duration.ofMinutes(10));
+        List<Topic.Loss> losses = new ArrayList<>();
+        cluster.node(1).topic("t").onLost(losses::add);
+        Topic.Publication stuck = topic.publish(NEEDS_TCP).join();
+        Topic.Publication next = topic.publish("small").join();
+        cluster.eventually("node-1 gives up", Duration.ofMinutes(2), () -> !losses.isEmpty());
+
+        assertThat(next.deliveredToAll().join()).isEqualTo(new Topic.Delivery(3, 3));
+        assertThat(missing(stuck.deliveredToAll())).containsExactly("node-1");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 3)
+    void aNodeThatHasNotJoinedIsNotEveryone(SimulatedCluster cluster) {
+        Topic.Delivery delivery = cluster.add()
+                .topic("t")
+                .publish("early")
+                .join()
+                .deliveredToAll()
+                .join();
+
+        assertThat(delivery.members()).isGreaterThan(1);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aQueryNamesWhoDidNotRespond(SimulatedCluster cluster) {
+        cluster.node(0).onQuery("q", request -> request.respond("here"));
+        cluster.node(2).onQuery("q", request -> request.respond("here"));
+
+        assertThat(cluster.node(0).query("q").send().join().missing()).containsExactly("node-1");
+    }
+}
