@@ -529,9 +529,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     @Override
     public List<SequenceRange> rangesToDrain(LongPredicate adopted) {
         List<SequenceRange> ranges = new ArrayList<>();
-        for (OriginLog log : store.logs.all())
-            if (log.visibleVersion() > 0 && (log.origin.equals(sharedOrigin) || adopted.test(log.origin.hash())))
-                ranges.add(new SequenceRange(log.origin.hash(), 1, log.visibleVersion()));
+        for (OriginLog log : store.logs.all()) {
+            if (!log.origin.equals(sharedOrigin) && !adopted.test(log.origin.hash())) continue;
+            // Not the visible version, which stops at a key that waits for another writer's large value.
+            long version = store.lostValues.versionWithBytes(log);
+            if (version > 0) ranges.add(new SequenceRange(log.origin.hash(), 1, version));
+        }
         return ranges;
     }
 
