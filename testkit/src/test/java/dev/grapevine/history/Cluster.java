@@ -31,6 +31,13 @@ import java.util.stream.Stream;
 /** The simulated cluster as an operator sees it: processes that start, stop and freeze. Records what it does. */
 final class Cluster implements AutoCloseable {
     static final double SYNC_TIMEOUT = 30;
+
+    /** The drain, the announcement, and a minute for ring listeners. */
+    private static final double LEAVE_TIMEOUT = 20 + 4 + 60;
+
+    /** Small enough for a burst to overflow a subscriber's queue. */
+    private static final long HEAP_BYTES = 64 << 20;
+
     private static final String SERVICE = "pods";
 
     /** Longer than any partition, since a node that reaches no seed for this long rightly assumes a cold start. */
@@ -43,7 +50,7 @@ final class Cluster implements AutoCloseable {
 
     record InitialSync(double timeout) implements History.Timed {}
 
-    record Leave() {}
+    record Leave(double timeout) implements History.Timed {}
 
     /** The generation under which the process lists itself. */
     record Generation(long generation) {}
@@ -147,7 +154,7 @@ final class Cluster implements AutoCloseable {
     void stop(Instance victim) {
         Runnable ended = beginFault(victim, "stops gracefully");
         victim.closingAt = history.now();
-        CompletableFuture<?> left = history.call(victim, new Leave(), victim.node::leave);
+        CompletableFuture<?> left = history.call(victim, new Leave(LEAVE_TIMEOUT), victim.node::leave);
         runUntil(left::isDone, 300);
         victim.node.close();
         victim.endedAt = history.now();
@@ -165,7 +172,7 @@ final class Cluster implements AutoCloseable {
         Pod pod = pods.get(host);
         Grapevine.Builder builder = Grapevine.builder(pod.name())
                 .seeds(SERVICE + ":7946")
-                .coldStartTimeout(COLD_START_TIMEOUT)
+                .coldStartTimeout(COLD_START_TIMEOUT).heapBytes(HEAP_BYTES)
                 .stateBytesPerSecond(plan.stateBytesPerSecond());
         if (plan.zones() > 0) builder.tags(Map.of("zone", "zone" + host % plan.zones()));
         if (disks != null) builder.dataDirectory(disks.resolve("disk" + pod.disk()));

@@ -60,8 +60,7 @@ final class TopicInvariants {
                 if (subscriber.readyAt > published.at()) continue;
                 String message = published.fact().message();
                 boolean received = arrivals.containsKey(new Arrival(subscriber, message, false))
-                        && (!published.fact().topic().equals(TopicWorkload.FIFO)
-                                || arrivals.containsKey(new Arrival(subscriber, message, true)));
+                        && arrivals.containsKey(new Arrival(subscriber, message, true));
                 verdict.require(
                         received || isReportedLost(history, subscriber, published),
                         published,

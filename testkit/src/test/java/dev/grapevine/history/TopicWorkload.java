@@ -37,11 +37,13 @@ final class TopicWorkload implements Workload {
 
     private final Cluster cluster;
     private final History history;
-    private int messages;
+    private boolean mayBurst;
+private int messages;
 
     TopicWorkload(Cluster cluster) {
         this.cluster = cluster;
         this.history = cluster.history;
+this.mayBurst = cluster.random.nextInt(8) == 0;
     }
 
     @Override
@@ -49,12 +51,12 @@ final class TopicWorkload implements Workload {
         for (String name : TOPICS) {
             Topic topic = instance.node.topic(name);
             topic.subscribe(message -> received(instance, name, message, false));
+            topic.subscribe(message -> {
+                cluster.blockIfSlow(instance);
+                received(instance, name, message, true);
+            });
             topic.onLost(loss -> history.add(instance, new Lost(name, loss.origin(), loss.first(), loss.last())));
         }
-        instance.node.topic(FIFO).subscribe(message -> {
-            cluster.blockIfSlow(instance);
-            received(instance, FIFO, message, true);
-        });
     }
 
     private void received(Instance instance, String topic, Topic.Message message, boolean slow) {
@@ -63,6 +65,10 @@ final class TopicWorkload implements Workload {
 
     @Override
     public void step(Instance instance) {
+        if (mayBurst && cluster.active().stream().anyMatch(other -> other.slowUntil > history.now() + 2)) {
+            mayBurst = false;
+            for (int i = 0; i < 8; i++) publish(instance, BRIEF, 700_000);
+        }
         if (cluster.random.nextBoolean()) return;
         publish(instance, cluster.pick(TOPICS), cluster.random.nextInt(15) == 0 ? 20_000 : 0);
     }
