@@ -1,8 +1,11 @@
 package dev.grapevine.history;
 
+import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.LeaveResult;
 import dev.grapevine.history.Cluster.DeclaredFailed;
 import dev.grapevine.history.Cluster.Generation;
 import dev.grapevine.history.Cluster.InitialSync;
+import dev.grapevine.history.Cluster.Joined;
 import dev.grapevine.history.Cluster.Leave;
 import dev.grapevine.history.Cluster.Started;
 import dev.grapevine.history.History.Calm;
