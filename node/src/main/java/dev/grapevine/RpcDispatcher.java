@@ -115,7 +115,7 @@ final class RpcDispatcher {
     private void handle(RequestReceived received) {
 
         // Shed requests whose sender has timed out, or an overloaded member would never catch up.
-        if (driver.nowNanos() - driver.startNanos() >= received.deadlineNanos()) return;
+        if (driver.machineNanos() >= received.deadlineNanos()) return;
         Request request = new Request(received, driver);
         Ring ring = received.key().isEmpty() ? null : rings.find(received.handler());
         if (!received.key().isEmpty() && (ring == null || !ring.beginRequest(received.key()))) {

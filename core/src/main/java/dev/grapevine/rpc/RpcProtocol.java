@@ -8,6 +8,7 @@ import dev.grapevine.core.DeadlineHeap.Alarm;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.MembershipEvent.SelfChanged;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.rpc.RpcChannel.TimerTask;
@@ -97,6 +98,12 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             }
             case Input.Received(Address from, RpcMessage message) -> onMessage(from, message, context, effects);
             case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change, context, effects);
+            case Input.MembershipChanged(SelfChanged(Member self, Member before)) -> {
+                // Peers take a new generation for a restart, and no longer accept the old sessions.
+                if (self.generation() != before.generation())
+                    for (RpcChannel channel : List.copyOf(channels.values()))
+                        remove(channel, RpcStatus.MEMBER_GONE, context, effects);
+            }
             case Input.StreamFailed(Address peer) -> onStreamFailed(peer, context, effects);
             default -> {}
         }
@@ -296,12 +303,9 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Member self = context.self();
         // Frames that named the peer's old session cannot reach its new one, so ours may stay. If both sides always
         // answered a new session with a new one, they would never settle.
-        boolean keepsSession = previous != null
-                && !previous.openedBlindly
-                && peerSession.number() > 0
-                && previous.session.generation() == self.generation();
-        Session session =
-                previous != null && keepsSession ? previous.session : new Session(self.generation(), ++sessions);
+        Session session = previous != null && !previous.openedBlindly && peerSession.number() > 0
+                ? previous.session
+                : new Session(self.generation(), ++sessions);
         RpcChannel channel = new RpcChannel(self.name(), session, peer, peerSession, address, timers, queuedBytes);
         channels.put(peer, channel);
         return channel;
@@ -324,8 +328,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                 ? channels.size() >= context.liveMembers() + MAX_UNKNOWN_PEERS
                 : member.generation() > remoteSession.generation()) return;
         RpcChannel channel = channels.get(peer);
-        long addressee = message.to().generation();
-        if (addressee != context.self().generation() && (channel == null || addressee != channel.session.generation()))
+        if (message.to().generation() != context.self().generation())
             return; // for an earlier process at this address, which may have had another name
         if (channel != null && remoteSession.compareTo(channel.peerSession) < 0) return; // from an earlier session
         if (channel == null || !channel.peerSession.matches(remoteSession))

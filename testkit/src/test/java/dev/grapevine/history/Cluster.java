@@ -172,7 +172,9 @@ final class Cluster implements AutoCloseable {
         Pod pod = pods.get(host);
         Grapevine.Builder builder = Grapevine.builder(pod.name())
                 .seeds(SERVICE + ":7946")
-                .coldStartTimeout(COLD_START_TIMEOUT).heapBytes(HEAP_BYTES).topicBufferBytes(32 << 20)
+                .coldStartTimeout(COLD_START_TIMEOUT)
+                .heapBytes(HEAP_BYTES)
+                .topicBufferBytes(32 << 20)
                 .stateBytesPerSecond(plan.stateBytesPerSecond());
         if (plan.zones() > 0) builder.tags(Map.of("zone", "zone" + host % plan.zones()));
         if (disks != null) builder.dataDirectory(disks.resolve("disk" + pod.disk()));

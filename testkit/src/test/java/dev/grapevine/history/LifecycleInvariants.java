@@ -33,8 +33,8 @@ final class LifecycleInvariants {
             new Invariant("newcomers-become-ready", LifecycleInvariants::newcomersBecomeReady),
             new Invariant("waits-end", LifecycleInvariants::waitsEnd),
             new Invariant("timeouts-name-the-missing", LifecycleInvariants::timeoutsNameTheMissing),
-new Invariant("close-drains", LifecycleInvariants::closeDrains),
-new Invariant("healthy-close-leaves-nothing", LifecycleInvariants::healthyCloseLeavesNothing));
+            new Invariant("close-drains", LifecycleInvariants::closeDrains),
+            new Invariant("healthy-close-leaves-nothing", LifecycleInvariants::healthyCloseLeavesNothing));
 
     private LifecycleInvariants() {}
 
@@ -107,7 +107,8 @@ new Invariant("healthy-close-leaves-nothing", LifecycleInvariants::healthyCloseL
             if (!(wait.error instanceof ClusterTimeoutException timeout)) continue;
             boolean hadJoined = history.events(Joined.class).stream()
                     .anyMatch(joined -> joined.instance() == wait.caller && joined.at() < wait.endedAt);
-            boolean names = !timeout.missing().isEmpty() && timeout.getMessage().contains(timeout.missing().getFirst());
+            boolean names = !timeout.missing().isEmpty()
+                    && timeout.getMessage().contains(timeout.missing().getFirst());
             if (hadJoined) verdict.require(names, wait.invocation, wait.caller.name, wait::outcome);
         }
     }
@@ -115,13 +116,17 @@ new Invariant("healthy-close-leaves-nothing", LifecycleInvariants::healthyCloseL
     private static void healthyCloseLeavesNothing(History history, Verdict verdict) {
         for (Call<Leave> leave : history.calls(Leave.class))
             if (history.isOnlyDisturbance(leave.invokedAt, leave.caller.endedAt - leave.invokedAt))
-                verdict.require(leave.result instanceof LeaveResult result && result.isDrained(), leave.invocation, leave.caller.name, leave::outcome);
+                verdict.require(
+                        leave.result instanceof LeaveResult result && result.isDrained(),
+                        leave.invocation,
+                        leave.caller.name,
+                        leave::outcome);
     }
 
     private static void closeDrains(History history, Verdict verdict) {
         for (Call<Leave> leave : history.calls(Leave.class)) {
             if (leave.result instanceof LeaveResult result && !result.isDrained()) continue;
-Instance leaver = leave.caller;
+            Instance leaver = leave.caller;
             Set<String> handedOver = new HashSet<>();
             for (Event<Saw> saw : history.events(Saw.class))
                 if (saw.instance() != leaver) handedOver.add(saw.fact().key());

@@ -24,6 +24,8 @@ final class Nemesis {
     private static final int MAX_HOSTS = 24;
     private static final long PERCENT_PPB = 10_000_000;
 
+    record ClockJumped() {}
+
     /** No fault is in effect any longer. */
     record FaultsEnded() {}
 
@@ -354,6 +356,7 @@ final class Nemesis {
         cluster.simulation().setWallOffset(host, offsetMillis);
         long jumpMillis = cluster.simulation().epochMillis(host) - before;
         if (jumpMillis < 0) clockSetBackAt.put(victim.host, history.now());
+        history.add(victim, new ClockJumped());
         cluster.disturb(victim, "wall clock jumps by " + jumpMillis + " ms");
     }
 

@@ -5,18 +5,22 @@ import dev.grapevine.history.Cluster.Leave;
 import dev.grapevine.history.Cluster.Started;
 import dev.grapevine.history.History.Calm;
 import dev.grapevine.history.History.Disturbance;
+import dev.grapevine.history.Nemesis.ClockJumped;
 import dev.grapevine.history.Nemesis.SideFormed;
 import dev.grapevine.history.Nemesis.Split;
 import dev.grapevine.history.Nemesis.StartedCutOff;
+import dev.grapevine.history.RingWorkload.ForcedLeaves;
 import dev.grapevine.history.RingWorkload.Owns;
 import dev.grapevine.history.RingWorkload.Replicas;
 import dev.grapevine.history.RingWorkload.Revoking;
 import dev.grapevine.history.RingWorkload.Warning;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** Ownership, fencing and failover. */
@@ -28,6 +32,7 @@ final class RingInvariants {
 
     private static final double LEAVE_HANDOFF = 0.5;
     private static final double JOIN_HANDOFF = 1;
+    private static final double RESTART = 15;
 
     private static final List<String> LEASED = List.of(RingWorkload.LEASED);
     private static final List<String> OPEN = List.of(RingWorkload.OPEN);
@@ -35,11 +40,14 @@ final class RingInvariants {
 
     static final List<Invariant> ALL = List.of(
             new Invariant("single-owner", RingInvariants::singleOwner),
+            new Invariant("token-grows", RingInvariants::tokenGrows),
+            new Invariant("token-means-lease", RingInvariants::tokenMeansLease),
             new Invariant("crash-failover", RingInvariants::crashFailover),
             new Invariant("leave-handoff", RingInvariants::leaveHandoff),
             new Invariant("join-handoff", RingInvariants::joinHandoff),
             new Invariant("revoked-before-assigned", RingInvariants::revokedBeforeAssigned),
             new Invariant("every-key-owned", RingInvariants::everyKeyOwned),
+            new Invariant("stopped-ring-restarts", RingInvariants::stoppedRingRestarts),
             new Invariant("majority-side-owns", RingInvariants::majoritySideOwns),
             new Invariant("available-without-quorum", RingInvariants::availableWithoutQuorum),
             new Invariant("unjoined-owns-nothing", RingInvariants::unjoinedOwnsNothing),
@@ -59,6 +67,46 @@ final class RingInvariants {
                         later.subject(),
                         () -> earlier.owner() + " still owns the key, until " + earlier.to());
             }
+    }
+
+    private static void tokenGrows(History history, Verdict verdict) {
+        for (List<Tenure> tenures : byKey(history, LEASED))
+            for (int i = 1; i < tenures.size(); i++) {
+                Tenure earlier = tenures.get(i - 1);
+                Tenure later = tenures.get(i);
+                boolean holds = earlier.owner() == later.owner()
+                        ? later.token() >= earlier.token()
+                        : later.token() > earlier.token();
+                boolean clockJumped =
+                        history.events(ClockJumped.class).stream().anyMatch(jump -> jump.at() < later.from());
+                verdict.require(
+                        holds || clockJumped && mayHaveLostVoters(history, later.from()),
+                        later.gain(),
+                        later.subject(),
+                        () -> "the token of " + earlier.owner() + " was " + earlier.token());
+            }
+    }
+
+    private static void tokenMeansLease(History history, Verdict verdict) {
+        for (Event<Owns> event : history.events(Owns.class)) {
+            Owns owns = event.fact();
+            boolean hasLease = owns.owns() && owns.ring().equals(RingWorkload.LEASED);
+            verdict.require(
+                    hasLease == (owns.token() != RingWorkload.NO_TOKEN),
+                    event,
+                    owns.key(),
+                    () -> "token and ownership disagree");
+        }
+    }
+
+    private static void stoppedRingRestarts(History history, Verdict verdict) {
+        for (Event<ForcedLeaves> forced : history.events(ForcedLeaves.class))
+            for (List<Tenure> tenures : byKey(history, LEASED))
+                verdict.require(
+                        isOwned(tenures, forced.at() + RESTART, owner -> true),
+                        forced,
+                        "Warning",
+                        () -> "a key still has no owner");
     }
 
     private static void crashFailover(History history, Verdict verdict) {
@@ -130,7 +178,11 @@ final class RingInvariants {
                         tenures.stream().filter(tenure -> tenure.covers(at)).count();
                 boolean leased =
                         tenures.isEmpty() || tenures.getFirst().subject().contains(RingWorkload.LEASED);
-                boolean stopped = leased && owners == 0 && mayHaveLostVoters(history, at) && warns(history, at);
+                boolean stopped = leased
+                        && owners == 0
+                        && mayHaveLostVoters(history, at)
+                        && hasLostNames(history, at)
+                        && warns(history, at);
                 String subject =
                         tenures.isEmpty() ? "Warning" : tenures.getFirst().subject();
                 verdict.require(owners == 1 || stopped, moment, subject, () -> subject + " has " + owners + " owners");
@@ -221,7 +273,7 @@ final class RingInvariants {
     }
 
     /** Returns whether enough participants ended between two healthy moments to have been a majority of the voters. */
-    static boolean mayHaveLostVoters(History history, double until) {
+    private static boolean mayHaveLostVoters(History history, double until) {
         int ended = 0;
         double previous = 0;
         List<Instance> byEnd = history.instances().stream()
@@ -236,6 +288,17 @@ final class RingInvariants {
             previous = instance.endedAt;
         }
         return false;
+    }
+
+    /** Returns whether enough participants have ended for good, without a restart under their names, to stop a ring. */
+    private static boolean hasLostNames(History history, double at) {
+        Set<String> lost = new HashSet<>();
+        for (Instance instance : history.instances()) {
+            if (!instance.opensRings || instance.startedAt > at) continue;
+            if (instance.endedAt <= at) lost.add(instance.name);
+            else lost.remove(instance.name);
+        }
+        return lost.size() > tolerated(history);
     }
 
     /** Returns how many participants can fail without taking a majority of the voters with them. */

@@ -1,6 +1,8 @@
 package dev.grapevine.history;
 
 import dev.grapevine.Ring;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import java.util.ArrayList;
@@ -35,8 +37,11 @@ final class RingWorkload implements Workload {
     /** The revocation listener for a key runs until the given time. */
     record Revoking(String ring, String key, double until) {}
 
-    /** What the ring with a quorum says about itself; empty if all is well. */
+    /** Why the ring with a quorum is unavailable; empty once it is available again. */
     record Warning(String text) {}
+
+    /** The operator has removed all failed members. */
+    record ForcedLeaves() {}
 
     /** What one process said last about one key. */
     private static final class Probe {
@@ -107,6 +112,20 @@ final class RingWorkload implements Workload {
         beforeEnd(instance);
     }
 
+    /** Does what an operator does when the ring says that it has stopped for lack of voters. */
+    void restartIfStopped() {
+        List<Instance> participants = cluster.active().stream()
+                .filter(instance -> instance.opensRings)
+                .toList();
+        if (participants.stream()
+                .allMatch(instance ->
+                        instance.node.ring(LEASED).unavailableReason().isEmpty())) return;
+        cluster.history.add(null, new ForcedLeaves());
+        for (Instance instance : participants)
+            for (Member member : instance.node.members())
+                if (member.status() == Status.FAILED) instance.node.forceLeave(member.name());
+    }
+
     private void sampleStepped() {
         for (int host; (host = stepped.nextSetBit(0)) >= 0; ) {
             stepped.clear(host);
@@ -123,7 +142,7 @@ final class RingWorkload implements Workload {
     private void sampleWarnings() {
         for (Instance instance : probes.keySet()) {
             if (!instance.isActive()) continue;
-            String warning = instance.node.ring(LEASED).configWarning().orElse("");
+            String warning = instance.node.ring(LEASED).unavailableReason().orElse("");
             if (!warning.equals(Objects.toString(warnings.put(instance, warning), "")))
                 cluster.history.add(instance, new Warning(warning));
         }
@@ -149,7 +168,7 @@ final class RingWorkload implements Workload {
     }
 
     private void update(Probe probe, boolean owns) {
-        long token = NO_TOKEN; // TOKEN
+        long token = owns ? probe.ring.fencingToken(probe.key).orElse(NO_TOKEN) : NO_TOKEN;
         if (owns == probe.owns && token == probe.token) return;
         probe.owns = owns;
         probe.token = token;

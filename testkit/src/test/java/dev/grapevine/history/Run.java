@@ -48,6 +48,7 @@ final class Run {
             nemesis.drill();
         }
         cluster.sleep(History.SETTLING + 1);
+        if (rings != null && cluster.isCalm()) rings.restartIfStopped();
         if (state != null) state.lastWrites();
         cluster.sleep(QUIET);
         for (Instance survivor : cluster.active()) cluster.workloads().forEach(workload -> workload.finish(survivor));

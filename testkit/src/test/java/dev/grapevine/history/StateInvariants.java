@@ -212,11 +212,21 @@ final class StateInvariants {
                     && switch (wait.reach()) {
                         case ALL -> holders.containsAll(wait.result().members());
                         case QUORUM ->
-                            2 * wait.result().count() > wait.result().members().size();
+                            2 * wait.result().count()
+                                    > hosts(history, wait.result().members());
                         case TWO -> wait.result().count() >= 2;
                     };
             verdict.require(holds, done, wait.key(), () -> "only " + holders + " have had the key");
         }
+    }
+
+    /** A quorum counts addresses, so that a pod that returns under a new name is not counted twice. */
+    private static long hosts(History history, List<String> names) {
+        return history.instances().stream()
+                .filter(instance -> names.contains(instance.name))
+                .map(instance -> instance.host)
+                .distinct()
+                .count();
     }
 
     private static void failedMembersBlockNobody(History history, Verdict verdict) {

@@ -2,7 +2,6 @@ package dev.grapevine.history;
 
 import dev.grapevine.history.TopicWorkload.Confirmed;
 import dev.grapevine.history.TopicWorkload.Lost;
-import dev.grapevine.history.TopicWorkload.Publish;
 import dev.grapevine.history.TopicWorkload.Published;
 import dev.grapevine.history.TopicWorkload.Received;
 import java.util.HashMap;
@@ -35,16 +34,20 @@ final class TopicInvariants {
     }
 
     private static void fifoOrder(History history, Verdict verdict) {
-        Map<String, Instance> publishers = new HashMap<>();
-        for (Event<Publish> publish : history.events(Publish.class))
-            publishers.put(publish.fact().message(), publish.instance());
+        // A publisher starts again at 1 when it takes a new generation, which stable-generation judges.
+        Map<String, Object> runByMessage = new HashMap<>();
+        Map<Instance, Object> currentRun = new HashMap<>();
+        for (Event<Published> published : history.events(Published.class)) {
+            if (!published.fact().topic().equals(TopicWorkload.FIFO)) continue;
+            if (published.fact().sequence() == 1) currentRun.put(published.instance(), published);
+            runByMessage.put(published.fact().message(), currentRun.get(published.instance()));
+        }
         Map<List<Object>, Long> latest = new HashMap<>();
         for (Event<Received> received : history.events(Received.class)) {
             Received message = received.fact();
-            if (!message.topic().equals(TopicWorkload.FIFO)) continue;
-            Long before = latest.put(
-                    List.of(received.instance(), message.slow(), publishers.get(message.message())),
-                    message.sequence());
+            Object run = runByMessage.get(message.message());
+            if (run == null) continue;
+            Long before = latest.put(List.of(received.instance(), message.slow(), run), message.sequence());
             verdict.require(
                     before == null || before < message.sequence(),
                     received,
@@ -101,7 +104,7 @@ final class TopicInvariants {
 
     private static void slowListenerDelaysNobody(History history, Verdict verdict) {
         Map<Arrival, Double> arrivals = arrivals(history);
-        for (Event<Publish> publish : history.events(Publish.class)) {
+        for (Event<Published> publish : history.events(Published.class)) {
             double deadline = publish.at() + PROMPTLY;
             if (!history.isHealthy(publish.at(), deadline)) continue;
             for (Instance subscriber : history.instances()) {

@@ -38,12 +38,12 @@ final class TopicWorkload implements Workload {
     private final Cluster cluster;
     private final History history;
     private boolean mayBurst;
-private int messages;
+    private int messages;
 
     TopicWorkload(Cluster cluster) {
         this.cluster = cluster;
         this.history = cluster.history;
-this.mayBurst = cluster.random.nextInt(8) == 0;
+        this.mayBurst = cluster.random.nextInt(8) == 0;
     }
 
     @Override
