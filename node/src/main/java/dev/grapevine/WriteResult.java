@@ -85,6 +85,6 @@ public final class WriteResult {
     public String toString() {
         StateKey key = update.key();
         String collection = key.isShared() ? key.namespace().substring(1) : key.owner(); // without the type prefix
-        return collection + "/" + key.name() + ":" + update.version();
+        return collection + "/" + key.name().replace('\0', '#') + ":" + update.version();
     }
 }

@@ -19,8 +19,9 @@ final class DeltaExchange {
 
     private final StateReplica replica;
     private final StateStore store;
-    private final LinkedHashMap<Address, PendingRequest> pending =
-            new LinkedHashMap<>(); // peers waiting for our budget
+    // Peers waiting for each of our budgets.
+    private final LinkedHashMap<Address, PendingRequest> pendingCurrent = new LinkedHashMap<>();
+    private final LinkedHashMap<Address, PendingRequest> pendingCatchUp = new LinkedHashMap<>();
     private long lastTruncatedDeltaNanos; // when the last truncated delta arrived, 0 for never
     private boolean overCapacity;
 
@@ -36,15 +37,27 @@ final class DeltaExchange {
 
     /** Handles a peer's request for updates. Requests that are already queued go first. */
     void request(Address from, Map<Long, Long> requests) {
-        if (pending.isEmpty() && !isBudgetLow()) {
-            serve(from, requests);
+        boolean isCatchUp = replica.catchUp.lacksOldUpdates(from, requests);
+        LinkedHashMap<Address, PendingRequest> pending = pending(isCatchUp);
+        if (pending.isEmpty() && !isBudgetLow(isCatchUp)) {
+            serve(from, requests, isCatchUp);
             return;
         }
         PendingRequest before = pending.get(from);
         if (before != null) before.requests().forEach(requests::putIfAbsent);
         if (pending.size() < MAX_PENDING || before != null)
             pending.put(from, new PendingRequest(requests, replica.nowNanos + 2 * replica.settings.intervalNanos()));
-        replica.timers.set(StateReplica.Timer.SERVE, replica.budget.availableAtNanos(minSendBytes()));
+        scheduleServe(isCatchUp, 0);
+    }
+
+    private LinkedHashMap<Address, PendingRequest> pending(boolean isCatchUp) {
+        return isCatchUp ? pendingCatchUp : pendingCurrent;
+    }
+
+    private void scheduleServe(boolean isCatchUp, long marginNanos) {
+        replica.timers.set(
+                isCatchUp ? StateReplica.Timer.SERVE_CATCH_UP : StateReplica.Timer.SERVE,
+                replica.budget(isCatchUp).availableAtNanos(minSendBytes()) + marginNanos);
     }
 
     /**
@@ -52,12 +65,13 @@ final class DeltaExchange {
      * low this sends only a digest, and the peer requests from one of them. Sends nothing while requests are queued.
      */
     void offer(Address to, Map<Long, Long> versions) {
-        if (hasSpareBytes()) serve(to, versions);
-        else if (pending.isEmpty()) replica.scuttlebutt.sendDigest(to, versions.keySet());
+        boolean isCatchUp = replica.catchUp.lacksOldUpdates(to, versions);
+        if (hasSpareBytes(isCatchUp)) serve(to, versions, isCatchUp);
+        else if (!hasPending(isCatchUp)) replica.scuttlebutt.sendDigest(to, versions.keySet());
     }
 
     /** Sends a peer the updates it lacks, within the budget. The peer requests the rest again. */
-    private void serve(Address to, Map<Long, Long> requests) {
+    private void serve(Address to, Map<Long, Long> requests, boolean isCatchUp) {
         List<Backlog> backlog = new ArrayList<>(requests.size());
         for (Map.Entry<Long, Long> request : requests.entrySet()) {
             OriginLog log = store.logs.get(request.getKey());
@@ -72,10 +86,10 @@ final class DeltaExchange {
         }
         if (backlog.isEmpty()) return;
         DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes, false);
-        boolean fits = packer.pack(backlog, Math.min(replica.budget.available(replica.nowNanos), BULK_BYTES));
+        boolean fits = packer.pack(backlog, Math.min(replica.budget(isCatchUp).available(replica.nowNanos), BULK_BYTES));
         boolean useTcp = packer.packed().size() > DeltaPacker.MAX_DATAGRAMS;
-        for (StateMessage delta : packer.packed()) replica.send(to, delta, useTcp);
-        replica.flow.onExchange(replica.nowNanos, !fits);
+        for (StateMessage delta : packer.packed()) replica.send(to, delta, useTcp, isCatchUp);
+        if (!isCatchUp) replica.flow.onExchange(replica.nowNanos, !fits);
     }
 
     /**
@@ -116,24 +130,35 @@ final class DeltaExchange {
 
     /** Returns whether more than half of the budget is left. */
     boolean hasSpareBytes() {
-        return 2 * replica.budget.available(replica.nowNanos) > replica.budget.capacity();
+        return hasSpareBytes(false);
+    }
+
+    private boolean hasSpareBytes(boolean isCatchUp) {
+        ByteBudget budget = replica.budget(isCatchUp);
+        return 2 * budget.available(replica.nowNanos) > budget.capacity();
     }
 
     boolean isBudgetLow() {
-        return replica.budget.available(replica.nowNanos) < minSendBytes();
+        return isBudgetLow(false);
     }
 
-    boolean hasPending() {
-        return !pending.isEmpty();
+    private boolean isBudgetLow(boolean isCatchUp) {
+        return replica.budget(isCatchUp).available(replica.nowNanos) < minSendBytes();
     }
 
-    void servePending() {
-        while (!pending.isEmpty() && !isBudgetLow()) {
+    boolean hasPending(boolean isCatchUp) {
+        return !pending(isCatchUp).isEmpty();
+    }
+
+    void servePending(boolean isCatchUp) {
+        LinkedHashMap<Address, PendingRequest> pending = pending(isCatchUp);
+        while (!pending.isEmpty() && !isBudgetLow(isCatchUp)) {
             Map.Entry<Address, PendingRequest> first = pending.pollFirstEntry();
             PendingRequest request = first.getValue();
             if (request.untilNanos() >= replica.nowNanos || pending.isEmpty())
-                serve(first.getKey(), request.requests());
+                serve(first.getKey(), request.requests(), isCatchUp);
         }
+        if (!pending.isEmpty()) scheduleServe(isCatchUp, 1);
     }
 
     // ---- receiving ----

@@ -311,12 +311,13 @@ final class FullReconciliation {
             ResponderSession session = entry.getValue();
             VersionVector completed = session.completed;
             while (completed != null && session.responsePending) {
-                if (replica.deltas.hasPending() || replica.budget.available(replica.nowNanos) <= 0) {
-                    replica.scheduleServe();
-                    return;
+                boolean isCatchUp = replica.catchUp.isReconciling(peer);
+                if (replica.deltas.hasPending(isCatchUp) || replica.budget(isCatchUp).available(replica.nowNanos) <= 0) {
+                    replica.scheduleServe(isCatchUp);
+                    break;
                 }
                 if (!session.queue.isEmpty()) {
-                    replica.send(peer, new Entries(exchange, nextBatch(session)), true);
+                    replica.send(peer, new Entries(exchange, nextBatch(session)), true, isCatchUp);
                     continue;
                 }
                 session.responsePending = false;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -256,11 +257,18 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
     void serve() {
         if (transfers.nextDeadlineNanos() <= replica.nowNanos) transfers.tick(replica.nowNanos);
         perform();
-        long available = replica.budget.available(replica.nowNanos);
-        if (transfers.hasUploads() && available > 0 && !replica.deltas.hasPending())
-            transfers.serve(available, replica.nowNanos);
+        serve(false);
+        serve(true);
+    }
+
+    private void serve(boolean isCatchUp) {
+        if (!transfers.hasUploads()) return;
+        ByteBudget budget = replica.budget(isCatchUp);
+        BiPredicate<Address, ContentId> selected = (peer, id) -> replica.catchUp.lacksOldValue(peer, id) == isCatchUp;
+        long available = budget.available(replica.nowNanos);
+        if (available > 0 && !replica.deltas.hasPending(isCatchUp)) transfers.serve(available, replica.nowNanos, selected);
         perform();
-        if (transfers.hasUploads() && replica.budget.available(replica.nowNanos) <= 0) replica.scheduleServe();
+        if (transfers.hasUploads() && budget.available(replica.nowNanos) <= 0) replica.scheduleServe(isCatchUp);
     }
 
     private void perform() {
@@ -284,6 +292,7 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
     }
 
     private void send(Address to, TransferMessage message) {
-        replica.send(to, new Transfer(message), message instanceof TransferMessage.Chunk);
+        boolean isChunk = message instanceof TransferMessage.Chunk;
+        replica.send(to, new Transfer(message), isChunk, isChunk && replica.catchUp.lacksOldValue(to, message.id()));
     }
 }

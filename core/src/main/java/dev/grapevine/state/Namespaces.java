@@ -29,6 +29,10 @@ public final class Namespaces {
         return "c" + check(name);
     }
 
+    static NavigableMap<StateKey, Entry> allCounters(StateStore store) {
+        return store.entries().subMap(StateKey.shared("c", ""), true, StateKey.shared("d", ""), false);
+    }
+
     /** Returns the namespace of an OR-set. */
     public static String set(String name) {
         return "s" + check(name);

@@ -44,6 +44,8 @@ final class OriginLog {
     long broadcastUpTo; // for a local origin: the last version that was broadcast
     long changedNanos; // when maxVersion last advanced
     boolean ended; // the process has ended and will write no more
+    // A log that is known only from other origins' entries has never advanced, so changedNanos says nothing about it.
+    long stuckSinceNanos = Long.MAX_VALUE;
     long retiredSinceNanos = Long.MAX_VALUE;
 
     OriginLog(Origin origin) {

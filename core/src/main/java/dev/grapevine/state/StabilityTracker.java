@@ -56,7 +56,9 @@ final class StabilityTracker {
         final long id;
         final List<OriginVersion> target;
         final VersionVector localTarget; // the target by origin if this node started the watch, otherwise empty
+        final long agreement; // see StateMessage.Watch
         final long sinceNanos;
+        long nextCompareNanos; // limits how often the agreement's hash is computed
         BitSet acks = new BitSet();
         int idleRounds;
         long nextNanos;
@@ -66,7 +68,8 @@ final class StabilityTracker {
         @Nullable
         Address parent; // gets a reply once the whole subtree has acked
 
-        Watch(long id, List<OriginVersion> target, VersionVector localTarget, long nowNanos) {
+        Watch(long id, List<OriginVersion> target, VersionVector localTarget, long agreement, long nowNanos) {
+            this.agreement = agreement;
             this.id = id;
             this.target = target;
             this.localTarget = localTarget;
@@ -189,7 +192,7 @@ final class StabilityTracker {
         VersionVector watched = VersionVector.EMPTY;
         int incompleteWatches = 0;
         for (Watch watch : watches.values()) {
-            if (!watch.isLocal() || watch == collectionWatch) continue;
+            if (!servesWaits(watch)) continue;
             if (!view.isFull(watch.acks)) incompleteWatches++;
             watched = watched.join(watch.localTarget);
         }
@@ -201,7 +204,7 @@ final class StabilityTracker {
             if (tracking && incompleteWatches == 0)
                 for (UnreplicatedWrite write : unreplicated)
                     if (write.origin().equals(origin)) version = Math.max(version, write.version());
-            if (version > watched.get(origin)) add(VersionVector.of(origin, version));
+            if (version > watched.get(origin)) add(VersionVector.of(origin, version), 0);
         }
     }
 
@@ -212,7 +215,7 @@ final class StabilityTracker {
     private void dropStalledWatch() {
         List<Watch> incomplete = new ArrayList<>();
         for (Watch watch : watches.values())
-            if (watch.isLocal() && watch != collectionWatch && !view.isFull(watch.acks)) incomplete.add(watch);
+            if (servesWaits(watch) && !view.isFull(watch.acks)) incomplete.add(watch);
         if (incomplete.size() < MAX_LOCAL_WATCHES) return;
         Watch newest = incomplete.getLast();
         long stalledNanos = Math.max(hotRounds() * replica.settings.intervalNanos(), 2 * meanCompletionNanos);
@@ -225,11 +228,24 @@ final class StabilityTracker {
         }
     }
 
-    private Watch add(VersionVector target) {
+    private boolean servesWaits(Watch watch) {
+        return watch.isLocal() && watch != collectionWatch && watch.agreement == 0;
+    }
+
+    /** Asks all members whether they have this hash and this node's shared writes; 0 withdraws the question. */
+    void proposeAgreement(long hash) {
+        watches.values().removeIf(watch -> watch.isLocal() && watch.agreement != 0 && (watch.agreement != hash || view.isFull(watch.acks)));
+        long version = store.visibleVersion(replica.sharedOrigin);
+        if (hash == 0 || version == 0) return;
+        if (watches.values().stream().noneMatch(watch -> watch.isLocal() && watch.agreement != 0))
+            add(VersionVector.of(replica.sharedOrigin, version), hash);
+    }
+
+    private Watch add(VersionVector target, long agreement) {
         List<OriginVersion> versions = new ArrayList<>(target.size());
         for (int i = 0; i < target.size(); i++)
             versions.add(new OriginVersion(target.origin(i).hash(), target.version(i), 0));
-        Watch watch = new Watch(replica.random.nextLong(), versions, target, replica.nowNanos);
+        Watch watch = new Watch(replica.random.nextLong(), versions, target, agreement, replica.nowNanos);
         watches.put(watch.id, watch);
         setOwnBit(watch);
         sendDownTree(watch, view.size() - 1);
@@ -297,7 +313,7 @@ final class StabilityTracker {
     private void send(Address to, Watch watch, boolean reply, int subtree) {
         replica.send(
                 to,
-                new StateMessage.Watch(watch.id, view.hash(), watch.target, watch.acks.toByteArray(), reply, subtree));
+                new StateMessage.Watch(watch.id, view.hash(), watch.target, watch.agreement, watch.acks.toByteArray(), reply, subtree));
     }
 
     void onMessage(Address from, StateMessage.Watch message) {
@@ -306,7 +322,7 @@ final class StabilityTracker {
         Watch watch = watches.get(message.id());
         if (watch == null) {
             if (watches.size() >= MAX_WATCHES && !evictRemoteWatch()) return;
-            watch = new Watch(message.id(), List.copyOf(message.target()), VersionVector.EMPTY, replica.nowNanos);
+            watch = new Watch(message.id(), List.copyOf(message.target()), VersionVector.EMPTY, message.agreement(), replica.nowNanos);
             watches.put(watch.id, watch);
         }
         if (!watch.target.equals(message.target())) return;
@@ -351,6 +367,8 @@ final class StabilityTracker {
         meanCompletionNanos +=
                 (Math.min(replica.nowNanos - watch.sinceNanos, MAX_COMPLETION_SAMPLE_NANOS) - meanCompletionNanos) / 4;
         if (watch.isLocal()) sendDownTree(watch, view.size() - 1);
+        // By timer, because folding writes, and this may be called while the watches are iterated.
+        if (watch.isLocal() && watch.agreement != 0) replica.timers.set(StateReplica.Timer.FOLD, replica.nowNanos);
         collect(watch);
     }
 
@@ -359,6 +377,11 @@ final class StabilityTracker {
         for (OriginVersion entry : watch.target) {
             OriginLog log = store.logs.get(entry.origin());
             if (log == null || store.lostValues.acknowledgedVersion(log) < entry.version()) return;
+        }
+        if (watch.agreement != 0) {
+            if (replica.nowNanos < watch.nextCompareNanos) return;
+            watch.nextCompareNanos = replica.nowNanos + replica.settings.intervalNanos();
+            if (replica.counters.hash() != watch.agreement) return;
         }
         watch.acks.set(view.selfIndex());
         onProgress(watch);
@@ -380,7 +403,8 @@ final class StabilityTracker {
         LiveView updated = new LiveView(members, replica.nodeStateOrigin.node());
         if (updated.hash() == before.hash()) return;
         view = updated;
-        watches.values().removeIf(watch -> !watch.isLocal()); // their owners repeat them for the new view
+        // Their owners repeat them for the new view.
+        watches.values().removeIf(watch -> !watch.isLocal() || watch.agreement != 0);
         for (Watch watch : watches.values()) {
             watch.acks = updated.remap(before, watch.acks);
             watch.parent = null;
@@ -508,7 +532,7 @@ final class StabilityTracker {
         }
         VersionVector target = store.collector.requiredVersions(MAX_TARGET_ORIGINS);
         if (target.size() == 0) return;
-        collectionWatch = add(target);
+        collectionWatch = add(target, 0);
         scheduleGossip();
     }
 

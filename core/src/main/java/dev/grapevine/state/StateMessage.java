@@ -87,11 +87,12 @@ public sealed interface StateMessage extends Encodable {
      * @param id random id of the watch
      * @param view hash of the live members
      * @param target the versions that a member must have before it acks
+     * @param agreement if not 0, a hash of counter totals that a member must share; see {@link CounterCompactor}
      * @param bits bit {@code i % 8} of byte {@code i / 8} is set if member {@code i} has acked
      * @param reply whether this is a reply
      * @param subtree the number of members after the receiver to which it forwards the watch
      */
-    record Watch(long id, long view, List<OriginVersion> target, byte[] bits, boolean reply, int subtree)
+    record Watch(long id, long view, List<OriginVersion> target, long agreement, byte[] bits, boolean reply, int subtree)
             implements StateMessage {}
 
     /** Set reconciliation of entry ids; see {@link FullReconciliation}. */
@@ -157,7 +158,7 @@ public sealed interface StateMessage extends Encodable {
                 new Digests(0, List.of(), List.of()),
                 new Request(List.of()),
                 new Delta(List.of(), false),
-                new Watch(0, 0, List.of(), new byte[0], false, 0),
+                new Watch(0, 0, List.of(), 0, new byte[0], false, 0),
                 new Comparison(new ReconcileMessage.Want(0, 0, 0)),
                 new Fetch(0, false, new long[0], List.of(), new long[0]),
                 new Entries(0, List.of()),
@@ -191,11 +192,12 @@ public sealed interface StateMessage extends Encodable {
                         f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
                 yield new Delta(visited, f.flag(more), broadcast ? f.sizeBytes() : 0);
             }
-            case Watch(long id, long view, List<OriginVersion> target, byte[] bits, boolean reply, int subtree) ->
+            case Watch(long id, long view, List<OriginVersion> target, long agreement, byte[] bits, boolean reply, int subtree) ->
                 new Watch(
                         f.i64(id),
                         f.i64(view),
                         versions(target, f),
+                        f.flag(agreement != 0) ? f.i64(agreement) : 0,
                         f.bytes(bits, MAX_VIEW / 8),
                         f.flag(reply),
                         f.varint(subtree, 0, MAX_VIEW));

@@ -50,10 +50,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         EXCHANGE,
         HEARTBEAT,
         SERVE,
+        SERVE_CATCH_UP,
         ADMIT,
         GOSSIP,
         WAIT_TIMEOUT,
         COLLECT,
+        COMPACT,
+        FOLD,
         SEARCH,
         EXPIRE_LWW_TOMBSTONES,
         EXPIRE
@@ -68,11 +71,14 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     final StateStore store;
     final Timers<Timer> timers = new Timers<>();
     final ByteBudget budget;
+    final ByteBudget catchUpBudget; // what is left after the spending of the other budget
+    final CatchUpTracker catchUp = new CatchUpTracker(this);
     final FlowControl flow;
     final HybridClock clock = new HybridClock();
     final Scuttlebutt scuttlebutt;
     final DeltaExchange deltas;
     final FullReconciliation reconciliation;
+    final CounterCompactor counters;
     private final LargeValueFetcher largeValues;
     private final WriteQueue writes;
     private final StabilityTracker stability;
@@ -117,10 +123,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         nodeStateOrigin = new Origin(name, generation, false);
         sharedOrigin = new Origin(name, generation, true);
         budget = new ByteBudget(settings.bytesPerSecond(), settings.intervalNanos());
+        catchUpBudget = new ByteBudget(settings.bytesPerSecond(), settings.intervalNanos());
         flow = new FlowControl(settings.updatesPerSecond(), settings.intervalNanos());
         scuttlebutt = new Scuttlebutt(this);
         deltas = new DeltaExchange(this);
         stability = new StabilityTracker(this);
+        counters = new CounterCompactor(this, stability);
         largeValues = new LargeValueFetcher(this);
         writes = new WriteQueue(this);
         changes = new ChangePublisher(this);
@@ -277,19 +285,19 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 }
                 case HEARTBEAT -> {
                     store.logs.archiveRetired(nowNanos);
+                    catchUp.expire();
                     reconcileIfStuck();
                     if (!timers.isSet(Timer.EXCHANGE) && digest() != 0) exchange();
                     timers.set(Timer.HEARTBEAT, nowNanos + settings.heartbeatNanos());
                 }
-                case SERVE -> {
-                    deltas.servePending();
-                    if (deltas.hasPending())
-                        timers.set(Timer.SERVE, budget.availableAtNanos(deltas.minSendBytes()) + 1);
-                }
+                case SERVE -> deltas.servePending(false);
+                case SERVE_CATCH_UP -> deltas.servePending(true);
                 case ADMIT -> writes.admit();
                 case GOSSIP -> stability.gossip();
                 case WAIT_TIMEOUT -> stability.expireWaits();
                 case COLLECT -> stability.collectGarbage();
+                case COMPACT -> counters.check();
+                case FOLD -> counters.onAgreed();
                 case SEARCH -> largeValues.search();
                 case EXPIRE_LWW_TOMBSTONES -> lwwTombstones.expire();
                 case EXPIRE -> {}
@@ -321,9 +329,11 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     // Starts a full reconciliation if the rest of a truncated delta does not arrive, for example because its sender
     // died. If no member has the rest, it is lost.
     private void reconcileIfStuck() {
+        for (OriginLog log : store.logs.all())
+            log.stuckSinceNanos = deltas.isStuck(log) ? Math.min(log.stuckSinceNanos, nowNanos) : Long.MAX_VALUE;
         for (OriginLog log : store.logs.all()) {
             if (!deltas.isStuck(log)) continue;
-            if (log.ended && lwwTombstones.isGraceOver(log.changedNanos)) {
+            if (log.ended && lwwTombstones.isGraceOver(Math.max(log.changedNanos, log.stuckSinceNanos))) {
                 log.markComplete(Math.max(log.lastVersion(), log.requiredVersion));
                 store.logs.onLogChanged(log);
                 onRemoteUpdate();
@@ -339,9 +349,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (!timers.isSet(timer)) timers.set(timer, deadlineNanos);
     }
 
-    /** Schedules a send for when the budget has refilled. */
-    void scheduleServe() {
-        setIfUnset(Timer.SERVE, Math.max(nowNanos + 1, budget.availableAtNanos(1)));
+    ByteBudget budget(boolean isCatchUp) {
+        return isCatchUp ? catchUpBudget : budget;
+    }
+
+    /** Schedules a send for when a budget has refilled. */
+    void scheduleServe(boolean isCatchUp) {
+        setIfUnset(isCatchUp ? Timer.SERVE_CATCH_UP : Timer.SERVE, Math.max(nowNanos + 1, budget(isCatchUp).availableAtNanos(1)));
     }
 
     // ---- members ----
@@ -375,7 +389,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private void updateMembers(MemberSnapshot snapshot, Member self) {
         if (self.generation() > nodeStateOrigin.runId()) onNewGeneration(self.generation());
         List<Address> arrivals = members.update(snapshot, self);
-        if (!arrivals.isEmpty()) largeValues.onArrivals(arrivals);
+        if (!arrivals.isEmpty()) {
+            largeValues.onArrivals(arrivals);
+            catchUp.onArrivals(arrivals);
+        }
         scuttlebutt.onMembersChanged();
         for (Origin origin : List.copyOf(store.origins())) {
             if (members.accepts(origin)) continue;
@@ -448,13 +465,25 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     /** Sends a message; {@code stream} forces TCP, for messages that must not be lost or reordered. */
     void send(Address to, StateMessage message, boolean stream) {
+        send(to, message, stream, false);
+    }
+
+    /** Sends a message that may be part of the peer's catch-up; see {@link CatchUpTracker}. */
+    void send(Address to, StateMessage message, boolean stream, boolean isCatchUp) {
         Encoded encoded = Encoded.of(message);
-        charge(encoded.sizeBytes());
+        if (isCatchUp) chargeCatchUp(encoded.sizeBytes());
+        else charge(encoded.sizeBytes());
         effects.add(new Effect.Send<>(to, encoded, stream || encoded.sizeBytes() > datagramBytes));
     }
 
     void charge(int bytes) {
         budget.spend(bytes);
+        chargeCatchUp(bytes);
+    }
+
+    private void chargeCatchUp(int bytes) {
+        catchUpBudget.available(nowNanos); // refills it first
+        catchUpBudget.spend(bytes);
         sentBytes += bytes;
     }
 

@@ -48,7 +48,7 @@ final class WriteQueue {
     }
 
     void submit(long id, StateCommand.Increment increment) {
-        StateKey key = CounterState.key(increment.counter(), replica.nodeStateOrigin.node());
+        StateKey key = CounterState.baseKey(increment.counter(), replica.nodeStateOrigin.node());
         if (increment.delta() == Long.MIN_VALUE || Math.abs(increment.delta()) > CounterState.MAX_DELTA)
             throw new IllegalArgumentException(
                     "counter delta must be at most " + CounterState.MAX_DELTA + " in magnitude: " + increment.delta());
@@ -56,6 +56,7 @@ final class WriteQueue {
         queued.ids.add(id);
         queued.delta += increment.delta();
         queued.isIncrement = true;
+        replica.counters.onIncrement(key);
         admit();
     }
 
@@ -102,18 +103,18 @@ final class WriteQueue {
     private void apply(QueuedWrite write) {
         Origin origin = write.key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
         StateStore store = replica.store;
-        byte[] value = write.isIncrement
-                ? CounterState.add(store.get(write.key), replica.nodeStateOrigin.runId(), write.delta)
-                : write.value;
+        long generation = replica.nodeStateOrigin.runId();
+        StateKey key = write.isIncrement ? CounterState.keyFor(store, write.key, generation) : write.key;
+        byte[] value = write.isIncrement ? CounterState.add(store.get(key), generation, write.delta) : write.value;
         long version = value == null && !write.timestamped
-                ? store.remove(origin, write.key, write.context)
+                ? store.remove(origin, key, write.context)
                 : store.put(
                         origin,
-                        write.key,
+                        key,
                         write.context,
                         value == null ? Value.DELETED : Value.of(value),
                         write.timestamped ? replica.clock.next() : 0);
-        LocalWrite result = new LocalWrite(write.key, origin, version);
+        LocalWrite result = new LocalWrite(key, origin, version);
         for (long id : write.ids) replica.complete(id, result);
         if (version > 0) replica.onLocalWrite(origin);
     }

@@ -11,6 +11,7 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -321,12 +322,18 @@ public final class ContentTransfer {
      * @return the number of bytes sent
      */
     public long serve(long budgetBytes, long nowNanos) {
+        return serve(budgetBytes, nowNanos, (peer, id) -> true);
+    }
+
+    /** Like {@link #serve(long, long)}, for the {@code selected} uploads only. */
+    public long serve(long budgetBytes, long nowNanos, BiPredicate<Address, ContentId> selected) {
         this.nowNanos = nowNanos;
         long sent = 0;
         for (long before = -1; sent > before && sent < budgetBytes; ) {
             before = sent;
             for (UploadKey key : List.copyOf(uploads.keySet())) {
                 if (sent >= budgetBytes) break;
+                if (!selected.test(key.peer(), key.id())) continue;
                 Upload upload = uploads.remove(key);
                 if (upload == null) continue;
                 sent += sendChunk(key, upload);

@@ -59,7 +59,7 @@ class StateMessageTest {
                                 new Segment(
                                         NODE_STATE, 0, 2, 0, 1, List.of(new Segment.Item(2, nodeStateKey, tombstone)))),
                         true),
-                new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), new byte[] {5}, true, 300),
+                new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), 7, new byte[] {5}, true, 300),
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
                 new StateMessage.Fetch(
                         7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared), new long[] {-3}),
