@@ -95,7 +95,14 @@ final class JoinHandler {
         int row = context.table.row(joiner.name());
         Member existing = memberList.latest(joiner);
         boolean needsNewGeneration = existing.generation() >= joiner.generation() && !isSameProcess(existing, joiner);
-        if (needsNewGeneration && row >= 0 && isStaleJoin(joiner, row)) return; // a new process will retry
+        if (needsNewGeneration
+                && existing.generation() == joiner.generation()
+                && existing.address().equals(joiner.address())) {
+            // A new process that drew the same generation, or a join that the known one sent before a refutation and
+            // that was delayed. Only the process knows which: a new one takes the next generation and retries.
+            context.send(from, new Message.MemberRecord(existing));
+            return;
+        }
         boolean isRetry = !needsNewGeneration && row >= 0 && existing.generation() == joiner.generation();
         if (needsNewGeneration)
             admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
@@ -116,15 +123,6 @@ final class JoinHandler {
                 admitNow(joiner, from);
             }
         }
-    }
-
-    /** Returns whether this may be a delayed join that the known process sent just before a refutation. */
-    private boolean isStaleJoin(Member joiner, int row) {
-        Member existing = context.table.member(row);
-        return existing.isLive()
-                && existing.generation() == joiner.generation()
-                && existing.address().equals(joiner.address())
-                && context.nowNanos - context.table.provenance(row).atNanos() < 2 * context.settings.seedRetryNanos();
     }
 
     /** Adds a member to the batch that is announced at {@code dueNanos}. */

@@ -140,6 +140,8 @@ final class LocalMember {
             if (claim == null && status != Status.LEFT) return;
             supersede(generation); // other nodes have accepted the claim
             if (other != null && other.isLive()) challenge(other, from);
+        } else if (claim != null && context.table.size() == 1 && isOfEarlierProcess(claim)) {
+            supersede(generation); // before joining, so that the two processes never share an identity
         } else if (claim == null || status != Status.ALIVE) {
             if (incarnation < self.incarnation()) return;
             // If both sides list each other as failed, the cause was a partition, not their health.
@@ -156,6 +158,12 @@ final class LocalMember {
             announce(self.supersede(incarnation));
             if (other != null) challenge(other, from);
         }
+    }
+
+    /** Returns whether a record of this generation has an incarnation that this process has never had. */
+    private boolean isOfEarlierProcess(Member claim) {
+        int forceLeaveIncrement = claim.status() == Status.LEFT ? 1 : 0;
+        return claim.incarnation() - forceLeaveIncrement > context.self.member.incarnation();
     }
 
     private static boolean hasSameAddressAndTags(Member claim, Member self) {

@@ -496,6 +496,26 @@ class MembershipTest {
         assertThat(node.member("n1")).isEqualTo(sameNameProcess(1, 1001));
     }
 
+    /** TCP delivers a join from before a partition when that heals, possibly long after its sender's refutation. */
+    @Test
+    void aDelayedJoinGivesItsSenderNoNewGeneration() {
+        addMembers(1, 2);
+        Member refuted = member(1, 1000, 3, Status.ALIVE);
+        receive(1, new Message.MemberRecord(refuted));
+        for (long end = now + 10 * SECOND; now < end; ) ackAllExcept(99, 99, new ArrayList<>());
+        assertThat(receive(1, new Message.Join(member(1), address(0))))
+                .contains(send(1, new Message.MemberRecord(refuted)));
+        assertThat(node.member(refuted.name())).isEqualTo(refuted);
+    }
+
+    @Test
+    void aJoinerTakesANewGenerationOnlyIfAnEarlierProcessHadItsOwn() {
+        receive(1, new Message.MemberRecord(member(0)));
+        assertThat(node.self().generation()).isEqualTo(1000);
+        receive(1, new Message.MemberRecord(member(0, 1000, 3, Status.FAILED)));
+        assertThat(node.self().generation()).isEqualTo(1001);
+    }
+
     @Test
     void aRestartWithAnEarlierClockGetsAHigherGeneration() {
         addMembers(1, 2);
