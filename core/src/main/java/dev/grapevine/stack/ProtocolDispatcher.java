@@ -177,8 +177,9 @@ final class ProtocolDispatcher {
                 settings.membership().partialView());
         long period = settings.rumors().intervalNanos();
         // Probes already reveal differences, so the heartbeat is only a fallback.
-        StateSettings stateSettings =
-                new StateSettings(period, Math.max(HEARTBEAT_NANOS, period), protocols.stateBytesPerSecond());
+        StateSettings stateSettings = new StateSettings(
+                        period, Math.max(HEARTBEAT_NANOS, period), protocols.stateBytesPerSecond())
+                .limitedTo(protocols.bufferBytes());
         RumorProtocol rumors =
                 new RumorProtocol(settings.rumors(), protocols.historyNanos(), protocols.bufferBytes(), random.split());
         Aggregator aggregates = new Aggregator(random.split());

@@ -181,8 +181,11 @@ public final class CounterState {
         long foldedUpTo = NodeTotals.of(store.get(base)).foldedUpTo;
         List<StateKey> folded = new ArrayList<>();
         runs(store, base).forEach((key, entry) -> {
-            if (entry.hasValue() && NodeTotals.of(entry).byGeneration.tailMap(foldedUpTo, false).isEmpty())
-                folded.add(key);
+            if (entry.hasValue()
+                    && NodeTotals.of(entry)
+                            .byGeneration
+                            .tailMap(foldedUpTo, false)
+                            .isEmpty()) folded.add(key);
         });
         return folded;
     }

@@ -86,7 +86,8 @@ final class DeltaExchange {
         }
         if (backlog.isEmpty()) return;
         DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes, false);
-        boolean fits = packer.pack(backlog, Math.min(replica.budget(isCatchUp).available(replica.nowNanos), BULK_BYTES));
+        boolean fits =
+                packer.pack(backlog, Math.min(replica.budget(isCatchUp).available(replica.nowNanos), BULK_BYTES));
         boolean useTcp = packer.packed().size() > DeltaPacker.MAX_DATAGRAMS;
         for (StateMessage delta : packer.packed()) replica.send(to, delta, useTcp, isCatchUp);
         if (!isCatchUp) replica.flow.onExchange(replica.nowNanos, !fits);

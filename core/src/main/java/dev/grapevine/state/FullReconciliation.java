@@ -312,7 +312,8 @@ final class FullReconciliation {
             VersionVector completed = session.completed;
             while (completed != null && session.responsePending) {
                 boolean isCatchUp = replica.catchUp.isReconciling(peer);
-                if (replica.deltas.hasPending(isCatchUp) || replica.budget(isCatchUp).available(replica.nowNanos) <= 0) {
+                if (replica.deltas.hasPending(isCatchUp)
+                        || replica.budget(isCatchUp).available(replica.nowNanos) <= 0) {
                     replica.scheduleServe(isCatchUp);
                     break;
                 }

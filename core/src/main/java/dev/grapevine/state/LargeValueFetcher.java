@@ -266,7 +266,8 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         ByteBudget budget = replica.budget(isCatchUp);
         BiPredicate<Address, ContentId> selected = (peer, id) -> replica.catchUp.lacksOldValue(peer, id) == isCatchUp;
         long available = budget.available(replica.nowNanos);
-        if (available > 0 && !replica.deltas.hasPending(isCatchUp)) transfers.serve(available, replica.nowNanos, selected);
+        if (available > 0 && !replica.deltas.hasPending(isCatchUp))
+            transfers.serve(available, replica.nowNanos, selected);
         perform();
         if (transfers.hasUploads() && budget.available(replica.nowNanos) <= 0) replica.scheduleServe(isCatchUp);
     }

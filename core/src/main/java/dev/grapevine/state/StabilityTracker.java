@@ -214,8 +214,7 @@ final class StabilityTracker {
      */
     private void dropStalledWatch() {
         List<Watch> incomplete = new ArrayList<>();
-        for (Watch watch : watches.values())
-            if (servesWaits(watch) && !view.isFull(watch.acks)) incomplete.add(watch);
+        for (Watch watch : watches.values()) if (servesWaits(watch) && !view.isFull(watch.acks)) incomplete.add(watch);
         if (incomplete.size() < MAX_LOCAL_WATCHES) return;
         Watch newest = incomplete.getLast();
         long stalledNanos = Math.max(hotRounds() * replica.settings.intervalNanos(), 2 * meanCompletionNanos);
@@ -234,7 +233,10 @@ final class StabilityTracker {
 
     /** Asks all members whether they have this hash and this node's shared writes; 0 withdraws the question. */
     void proposeAgreement(long hash) {
-        watches.values().removeIf(watch -> watch.isLocal() && watch.agreement != 0 && (watch.agreement != hash || view.isFull(watch.acks)));
+        watches.values()
+                .removeIf(watch -> watch.isLocal()
+                        && watch.agreement != 0
+                        && (watch.agreement != hash || view.isFull(watch.acks)));
         long version = store.visibleVersion(replica.sharedOrigin);
         if (hash == 0 || version == 0) return;
         if (watches.values().stream().noneMatch(watch -> watch.isLocal() && watch.agreement != 0))
@@ -313,7 +315,14 @@ final class StabilityTracker {
     private void send(Address to, Watch watch, boolean reply, int subtree) {
         replica.send(
                 to,
-                new StateMessage.Watch(watch.id, view.hash(), watch.target, watch.agreement, watch.acks.toByteArray(), reply, subtree));
+                new StateMessage.Watch(
+                        watch.id,
+                        view.hash(),
+                        watch.target,
+                        watch.agreement,
+                        watch.acks.toByteArray(),
+                        reply,
+                        subtree));
     }
 
     void onMessage(Address from, StateMessage.Watch message) {
@@ -322,7 +331,12 @@ final class StabilityTracker {
         Watch watch = watches.get(message.id());
         if (watch == null) {
             if (watches.size() >= MAX_WATCHES && !evictRemoteWatch()) return;
-            watch = new Watch(message.id(), List.copyOf(message.target()), VersionVector.EMPTY, message.agreement(), replica.nowNanos);
+            watch = new Watch(
+                    message.id(),
+                    List.copyOf(message.target()),
+                    VersionVector.EMPTY,
+                    message.agreement(),
+                    replica.nowNanos);
             watches.put(watch.id, watch);
         }
         if (!watch.target.equals(message.target())) return;

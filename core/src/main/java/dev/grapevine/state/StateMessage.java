@@ -92,7 +92,8 @@ public sealed interface StateMessage extends Encodable {
      * @param reply whether this is a reply
      * @param subtree the number of members after the receiver to which it forwards the watch
      */
-    record Watch(long id, long view, List<OriginVersion> target, long agreement, byte[] bits, boolean reply, int subtree)
+    record Watch(
+            long id, long view, List<OriginVersion> target, long agreement, byte[] bits, boolean reply, int subtree)
             implements StateMessage {}
 
     /** Set reconciliation of entry ids; see {@link FullReconciliation}. */
@@ -192,7 +193,14 @@ public sealed interface StateMessage extends Encodable {
                         f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
                 yield new Delta(visited, f.flag(more), broadcast ? f.sizeBytes() : 0);
             }
-            case Watch(long id, long view, List<OriginVersion> target, long agreement, byte[] bits, boolean reply, int subtree) ->
+            case Watch(
+                    long id,
+                    long view,
+                    List<OriginVersion> target,
+                    long agreement,
+                    byte[] bits,
+                    boolean reply,
+                    int subtree) ->
                 new Watch(
                         f.i64(id),
                         f.i64(view),

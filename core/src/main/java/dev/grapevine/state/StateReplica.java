@@ -355,7 +355,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     /** Schedules a send for when a budget has refilled. */
     void scheduleServe(boolean isCatchUp) {
-        setIfUnset(isCatchUp ? Timer.SERVE_CATCH_UP : Timer.SERVE, Math.max(nowNanos + 1, budget(isCatchUp).availableAtNanos(1)));
+        setIfUnset(
+                isCatchUp ? Timer.SERVE_CATCH_UP : Timer.SERVE,
+                Math.max(nowNanos + 1, budget(isCatchUp).availableAtNanos(1)));
     }
 
     // ---- members ----

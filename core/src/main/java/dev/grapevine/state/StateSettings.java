@@ -35,6 +35,16 @@ public record StateSettings(
         this(intervalNanos, heartbeatNanos, bytesPerSecond, 1_000_000, 256L << 20, 10_000);
     }
 
+    /**
+     * Returns a copy whose size limits follow the heap: four times {@code bufferBytes} for values, which is a quarter
+     * of a small heap, and one key for every 256 of those bytes. Neither limit grows.
+     */
+    public StateSettings limitedTo(long bufferBytes) {
+        long bytes = Math.min(maxBytes, 4 * bufferBytes);
+        int entries = (int) Math.min(maxEntries, bytes / 256);
+        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, entries, bytes, updatesPerSecond);
+    }
+
     /** Returns the interval of tombstone collection. */
     long collectNanos() {
         return Math.max(2_000_000_000L, 10 * intervalNanos);

@@ -14,6 +14,7 @@ final class WriteQueue {
 
     private final StateReplica replica;
     private final LinkedHashMap<Object, QueuedWrite> queue = new LinkedHashMap<>();
+    private long queuedBytes;
 
     private static final class QueuedWrite {
         final StateKey key;
@@ -41,6 +42,7 @@ final class WriteQueue {
         VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
         QueuedWrite queued = enqueue(context == null ? write.key() : new Object(), write.key());
         queued.ids.add(id);
+        queuedBytes += size(write.value()) - size(queued.value);
         queued.value = write.value();
         queued.context = context;
         queued.timestamped = write.timestamped();
@@ -58,6 +60,10 @@ final class WriteQueue {
         queued.isIncrement = true;
         replica.counters.onIncrement(key);
         admit();
+    }
+
+    private static int size(byte @Nullable [] value) {
+        return value == null ? 0 : value.length;
     }
 
     private QueuedWrite enqueue(Object coalescingKey, StateKey key) {
@@ -79,7 +85,7 @@ final class WriteQueue {
         if ((current == null || !current.hasValue()) && store.size() >= settings.maxEntries())
             throw new IllegalArgumentException(
                     "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
-        long bytes = store.largeValues.bytes() + value.length;
+        long bytes = store.largeValues.bytes() + queuedBytes + value.length;
         if (bytes > settings.maxBytes())
             throw new IllegalArgumentException("state is too large: a value of " + value.length
                     + " bytes would bring it to " + bytes + " bytes, the limit is " + settings.maxBytes());
@@ -96,7 +102,9 @@ final class WriteQueue {
                 replica.timers.set(StateReplica.Timer.ADMIT, replica.flow.nextRetryNanos());
                 return;
             }
-            apply(queue.pollFirstEntry().getValue());
+            QueuedWrite next = queue.pollFirstEntry().getValue();
+            queuedBytes -= size(next.value);
+            apply(next);
         }
     }
 

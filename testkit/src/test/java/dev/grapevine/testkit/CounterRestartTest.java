@@ -17,8 +17,11 @@ class CounterRestartTest {
     }
 
     private static void assertAllCount(SimulatedCluster cluster, long expected) {
-        cluster.eventually("all count " + expected, Duration.ofMinutes(2), () -> cluster.up().stream()
-                .allMatch(node -> node.state().counter("c").value() == expected));
+        cluster.eventually(
+                "all count " + expected,
+                Duration.ofMinutes(2),
+                () -> cluster.up().stream()
+                        .allMatch(node -> node.state().counter("c").value() == expected));
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
@@ -34,7 +37,9 @@ class CounterRestartTest {
 
         countOncePerRestart(cluster, 5);
         assertAllCount(cluster, 135);
-        assertThat(cluster.node(2).state().status().size()).as("keys after compaction").isLessThan(12);
+        assertThat(cluster.node(2).state().status().size())
+                .as("keys after compaction")
+                .isLessThan(12);
     }
 
     @GrapevineTest(nodes = 4, seeds = 2)

@@ -49,7 +49,9 @@ class JoinLoadTest {
             cluster.eventually(
                     "the old members have write " + i,
                     Duration.ofMillis(value.length > 1024 ? 1_500 : 50),
-                    () -> cluster.nodes().stream().limit(3).allMatch(node -> fresh(node).get(key).isPresent()));
+                    () -> cluster.nodes().stream()
+                            .limit(3)
+                            .allMatch(node -> fresh(node).get(key).isPresent()));
             cluster.runFor(Duration.ofMillis(30));
         }
         ready.forEach(cluster::await);
