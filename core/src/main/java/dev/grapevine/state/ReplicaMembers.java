@@ -19,7 +19,7 @@ final class ReplicaMembers {
     private final Set<Origin> writers = new LinkedHashSet<>(); // shared origins of the members' current processes
     private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
     private boolean allLive = true;
-    private int size; // the number of distinct addresses; 0 until it is needed
+    private int size; // the members that count for a quorum; 0 until it is needed
     private int peakLive; // the most members that were live at once, less those that have left since
 
     boolean isCurrent(MemberSnapshot latest) {
@@ -58,13 +58,19 @@ final class ReplicaMembers {
     }
 
     /**
-     * Returns the size of a quorum. Failed members count, so that a minority partition has none. Members with the same
-     * address count once, like a member that restarted under the same name: only one of them can be running.
+     * Returns the size of a quorum. Failed members count, so that a minority partition has none, unless another member
+     * has their address: only one of them can be running, as with a member that restarted under the same name.
      */
     int quorum() {
-        if (size == 0)
-            size = (int)
-                    byName.values().stream().map(Member::address).distinct().count();
+        if (size == 0) {
+            Set<Address> addresses = new HashSet<>();
+            for (Member member : byName.values()) {
+                if (!member.isLive()) continue;
+                addresses.add(member.address());
+                size++;
+            }
+            for (Member member : byName.values()) if (addresses.add(member.address())) size++;
+        }
         return size / 2 + 1;
     }
 
