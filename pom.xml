@@ -55,6 +55,7 @@
     <spring-boot.version>4.2.0</spring-boot.version>
     <assertj.version>3.27.6</assertj.version>
     <picocli.version>4.7.7</picocli.version>
+    <h2.version>2.5.252</h2.version>
     <jackson.version>3.2.4</jackson.version>
     <re2j.version>1.9</re2j.version>
     <lz4.version>1.14.1</lz4.version>

@@ -401,7 +401,11 @@ public final class Grapevine implements AutoCloseable {
         return new Keyring(driver);
     }
 
-    /** Removes a failed member from the member list of every node, without waiting for it to be reaped. */
+    /**
+     * Removes a failed member from the member list of every node, without waiting for it to be reaped. It also declares
+     * the member dead to rings that wait for it, even if it was reaped already; see {@link Ring#unavailableReason}. Be
+     * sure that its process has ended: if it is only partitioned, a key can get a second owner.
+     */
     public CompletableFuture<Void> forceLeave(String member) {
         return execute(new MemberCommand.ForceLeave(member));
     }

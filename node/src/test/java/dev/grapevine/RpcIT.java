@@ -93,7 +93,7 @@ class RpcIT {
             a.rpc().onRequest("r", request -> {});
             // A node owns nothing in its first second, so the request is retried. By then the ring has no quorum.
             CompletableFuture<Boolean> timeoutsStillFire = a.rpc()
-                    .requestOwner("r", "k", "")
+                    .requestOwner("r", "k", "", Duration.ofSeconds(1))
                     .handle((response, failed) -> {
                         return new CompletableFuture<Boolean>()
                                 .completeOnTimeout(true, 1, TimeUnit.MILLISECONDS)

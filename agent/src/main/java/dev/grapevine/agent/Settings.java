@@ -151,9 +151,9 @@ public final class Settings {
         return list;
     }
 
-    /** Returns the member's tags. An agent runs no application, so its ring weight defaults to 0. */
+    /** Returns the member's tags. */
     Map<String, String> tags() {
-        Map<String, String> tags = new TreeMap<>(Map.of("weight", "0"));
+        Map<String, String> tags = new TreeMap<>();
         config.getConfig("tags").root().forEach((name, value) -> tags.put(name, String.valueOf(value.unwrapped())));
         return tags;
     }

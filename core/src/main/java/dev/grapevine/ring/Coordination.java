@@ -21,6 +21,11 @@ sealed interface Coordination permits LeaseCoordination, PeerCoordination {
     /** Handles a change of a member that takes part in the ring, or did. */
     default void onMemberChanged(MemberChanged change) {}
 
+    /** Notes that an operator has declared this member gone. Returns whether the ring still counted on it. */
+    default boolean onForceLeave(String member) {
+        return false;
+    }
+
     /** Does whatever is due, after any input. */
     void advance(Goal goal, RingMembers members, RingContext context);
 

@@ -8,6 +8,7 @@ import dev.grapevine.ring.RingMessage.Accept;
 import dev.grapevine.ring.RingMessage.Accepted;
 import dev.grapevine.ring.RingMessage.Claim;
 import dev.grapevine.ring.RingMessage.Commit;
+import dev.grapevine.ring.RingMessage.Departed;
 import dev.grapevine.ring.RingMessage.Fetch;
 import dev.grapevine.ring.RingMessage.Grant;
 import dev.grapevine.ring.RingMessage.Poll;
@@ -52,6 +53,7 @@ final class LeaseCoordination implements Coordination {
     private long renewNanos; // when the next one starts
     private long retryNanos = Long.MAX_VALUE;
     private long fetchNanos;
+    private long adoptedNanos;
     private boolean reachesQuorum;
     private long withdrawnNanos = Long.MAX_VALUE; // when this node stops waiting for its seat to be taken
     private boolean hasWithdrawn = true;
@@ -70,6 +72,11 @@ final class LeaseCoordination implements Coordination {
     @Override
     public void onMemberChanged(MemberChanged change) {
         recovery.onMemberChanged(change);
+    }
+
+    @Override
+    public boolean onForceLeave(String member) {
+        return recovery.onDeparted(member);
     }
 
     @Override
@@ -115,6 +122,7 @@ final class LeaseCoordination implements Coordination {
                 fetchIfNewer(reply.epoch(), from, context);
                 recovery.onReply(reply, context);
             }
+            case Departed departed -> recovery.onDeparted(departed);
             case Claim claim -> {} // from a member without a quorum, which stands aside when it sees this one
             case Grant grant -> {}
         }
@@ -139,6 +147,7 @@ final class LeaseCoordination implements Coordination {
     private void adopt(Configuration next, RingContext context) {
         boolean votersChanged = next.votersEpoch() != configuration.votersEpoch();
         configuration = next;
+        adoptedNanos = context.nowNanos();
         recoveryUntilNanos = 0;
         recovery.onConfiguration(next);
         lease.onConfiguration(next);
@@ -202,7 +211,9 @@ final class LeaseCoordination implements Coordination {
         boolean isWithdrawing = announcedWeight == ABSENT;
         // The voters evict it by then in any case.
         withdrawnNanos = isWithdrawing ? Math.min(withdrawnNanos, now + Lease.PROMISE_NANOS) : Long.MAX_VALUE;
-        hasWithdrawn = isWithdrawing && (!isNeeded || !reachesQuorum || now >= withdrawnNanos);
+        boolean isCutOff =
+                !reachesQuorum && now - adoptedNanos >= Lease.OVERDUE_NANOS; // new voters need time to respond
+        hasWithdrawn = isWithdrawing && (!isNeeded || isCutOff || now >= withdrawnNanos);
         if (isNeeded || !isWithdrawing) renew(context);
         else if (now >= Math.min(renewNanos, retryNanos)) {
             renewNanos = now + Lease.RENEW_NANOS;

@@ -65,6 +65,10 @@ final class LocalRing {
         coordination.onMemberChanged(change);
     }
 
+    boolean onForceLeave(String member) {
+        return coordination.onForceLeave(member);
+    }
+
     /** Notes that this node's own record is about to change. */
     void onAnnouncement() {
         membersChanged = true;

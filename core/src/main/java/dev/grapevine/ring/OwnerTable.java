@@ -32,6 +32,8 @@ public final class OwnerTable implements Recordable {
     private final List<Optional<String>> names = new ArrayList<>(); // preallocated, so that a lookup allocates nothing
     private final long[] hashes;
     private final int[] weights;
+    private @Nullable Participant lastAsked; // with its slots; only the machine uses these
+    private Slots lastSlots = Slots.NONE;
     private char @Nullable [] owners; // cache: 0 is unknown, n is participant n - 1; races are benign
 
     /**
@@ -106,6 +108,13 @@ public final class OwnerTable implements Recordable {
     /** Returns the slots in which a member of this name and weight outranks all other participants. */
     Slots slotsOf(String name, int weight) {
         if (weight <= 0) return Slots.NONE;
+        Participant asked = new Participant(name, weight, "");
+        if (!asked.equals(lastAsked)) lastSlots = computeSlots(name, weight);
+        lastAsked = asked;
+        return lastSlots;
+    }
+
+    private Slots computeSlots(String name, int weight) {
         long hash = Hash.of(name);
         int self = names.indexOf(Optional.of(name));
         long[] words = new long[Slots.WORDS];

@@ -184,8 +184,8 @@ final class PeerCoordination implements Coordination {
     }
 
     private void sendClaims(RingContext context) {
-        if (!isAnnounced(context)) return;
         claimSentNanos = context.nowNanos();
+        if (!isAnnounced(context)) return;
         backoff = Math.clamp(2L * backoff, 1, MAX_BACKOFF);
         Claim claim = new Claim(context.selfName(), context.node().self().incarnation(), claimId, members.hash());
         for (Live peer : members.live())

@@ -7,10 +7,10 @@ import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMembers.Live;
 import dev.grapevine.ring.RingMessage.Commit;
+import dev.grapevine.ring.RingMessage.Departed;
 import dev.grapevine.ring.RingMessage.Poll;
 import dev.grapevine.ring.RingMessage.PollReply;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,7 +40,7 @@ final class Recovery {
         WAITING
     }
 
-    private final Set<String> departed = new HashSet<>(); // voters known to have stopped; never iterated
+    private final Set<Long> departed = new TreeSet<>(); // voters known to have stopped for good
     private Configuration current = Configuration.NONE;
     private Phase phase = Phase.IDLE;
     private long possibleSinceNanos = Long.MAX_VALUE;
@@ -53,7 +53,7 @@ final class Recovery {
 
     void onConfiguration(Configuration next) {
         current = next;
-        departed.retainAll(next.voters().stream().map(Process::name).toList());
+        departed.retainAll(next.voters().stream().map(Process::id).toList());
         reset();
     }
 
@@ -62,10 +62,32 @@ final class Recovery {
         String name = change.member().name();
         String source = change.evidence().source();
         Member before = change.before();
-        if (change.member().isLive()) departed.remove(name);
-        else if (change.kind() == Kind.LEFT
-                && (source.equals(name) ? before != null && before.isLive() : !source.isEmpty())
-                && current.voters().stream().anyMatch(voter -> voter.name().equals(name))) departed.add(name);
+        boolean isCertain = source.equals(name) ? before != null && before.isLive() : !source.isEmpty();
+        if (change.kind() == Kind.LEFT && isCertain) onDeparted(name);
+    }
+
+    /** Notes that this member has stopped for good. Returns whether it is a voter. */
+    boolean onDeparted(String name) {
+        List<Long> ids = current.voters().stream()
+                .filter(voter -> voter.name().equals(name))
+                .map(Process::id)
+                .toList();
+        departed.addAll(ids);
+        return !ids.isEmpty();
+    }
+
+    void onDeparted(Departed message) {
+        for (long id : message.voters()) if (current.seatOf(id) >= 0) departed.add(id);
+    }
+
+    /** Tells a random member which voters have left, since it may have joined later or missed it. */
+    private void gossipDeparted(RingMembers members, RingContext context) {
+        if (departed.isEmpty() || members.live().isEmpty()) return;
+        context.send(
+                members.live()
+                        .get(context.random().nextInt(members.live().size()))
+                        .name(),
+                new Departed(List.copyOf(departed)));
     }
 
     /** Abandons the attempt in progress. */
@@ -86,7 +108,7 @@ final class Recovery {
         int voters = 0;
         int presentVoters = 0;
         for (Process voter : current.voters()) {
-            if (departed.contains(voter.name())) continue;
+            if (departed.contains(voter.id())) continue;
             missing.add(voter.name());
             voters++;
             if (present.contains(voter.name())) presentVoters++;
@@ -107,13 +129,14 @@ final class Recovery {
         long now = context.nowNanos();
         if (now < dueNanos) return;
         dueNanos = now + Lease.RETRY_NANOS;
+        gossipDeparted(members, context);
         switch (phase) {
             case IDLE -> startIfDue(expected, members, context);
             case ASKING, COLLECTING_VOTES -> {
                 if (replies.size() == asked.size() || now >= timeoutNanos) endPoll(members, context);
                 else sendPoll(context);
             }
-            case WAITING -> commit(context);
+            case WAITING -> commit(members, context);
         }
     }
 
@@ -176,15 +199,20 @@ final class Recovery {
         }
     }
 
-    private void commit(RingContext context) {
+    private void commit(RingMembers members, RingContext context) {
+        // Keys and votes are wasted on a member that has gone meanwhile.
+        replies.keySet()
+                .removeIf(name -> members.live().stream()
+                        .noneMatch(member -> member.name().equals(name)));
         long epoch = poll.nextEpoch();
         List<Entry> entries = new ArrayList<>();
         for (PollReply reply : replies.values())
             entries.add(new Entry(reply.process(), reply.weight(), reply.expected(), epoch, epoch));
+        reset();
+        if (entries.isEmpty()) return;
         Commit commit = new Commit(Planner.first(
                 epoch, entries, name -> RingMembers.zone(context.node().member(name))));
         for (Entry entry : entries) context.send(entry.name(), commit);
-        reset();
     }
 
     long nextDeadlineNanos() {

@@ -24,7 +24,8 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
             new Commit(Configuration.NONE),
             new Fetch(),
             new Poll(0, 0, 0),
-            new PollReply(0, Process.PROTOTYPE, 0, 1, 0, 0, 0));
+            new PollReply(0, Process.PROTOTYPE, 0, 1, 0, 0, 0),
+            new Departed(List.of()));
 
     /** The fields of a message. */
     public sealed interface Body extends Encodable {
@@ -211,6 +212,14 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     }
 
     // ---- cold start and recovery ----
+
+    /** The voters that have left or were forced to, by process id. */
+    record Departed(List<Long> voters) implements Body {
+        @Override
+        public Departed visitFields(Fields f) {
+            return new Departed(ids(voters, f));
+        }
+    }
 
     /**
      * Asks whether a member is without a quorum too; only such members reply.

@@ -130,6 +130,13 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
         onSelfChanged();
     }
 
+    /** Notes that an operator has declared this member gone. Returns whether it is a voter of some ring. */
+    public boolean onForceLeave(String member) {
+        boolean isVoter = false;
+        for (LocalRing ring : rings.values()) isVoter |= ring.onForceLeave(member);
+        return isVoter;
+    }
+
     /** Notes that this node's member record has changed, for example its tags. The rings react at the next tick. */
     public void onSelfChanged() {
         rings.values().forEach(LocalRing::onAnnouncement);

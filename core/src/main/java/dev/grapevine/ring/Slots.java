@@ -40,7 +40,8 @@ public final class Slots implements Recordable {
         return size == 0;
     }
 
-    int size() {
+    /** Returns the number of slots. */
+    public int size() {
         return size;
     }
 

@@ -17,6 +17,7 @@ import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.WallClock;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.ring.RingCommand;
+import dev.grapevine.ring.RingProtocol;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.state.StateCommand;
@@ -252,8 +253,11 @@ public final class NodeMachine implements Machine {
     private void onCommand(long id, MemberCommand command) {
         if (command instanceof MemberCommand.ForceLeave(String name)) {
             Member member = membership.member(name);
-            if (member == null) throw new IllegalArgumentException("unknown member: " + name);
-            if (member.status() != Status.FAILED)
+            // A ring may still wait for a voter that the member list has dropped.
+            boolean isVoter = (member == null || !member.isLive())
+                    && protocols.get(RingProtocol.class).onForceLeave(name);
+            if (member == null && !isVoter) throw new IllegalArgumentException("unknown member: " + name);
+            if (member != null && member.status() != Status.FAILED && !isVoter)
                 throw new IllegalArgumentException("cannot force " + name + " to leave: it has not failed");
         }
         if (command instanceof MemberCommand.Leave) leaveCommandId = id;

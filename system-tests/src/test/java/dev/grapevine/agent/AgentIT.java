@@ -558,6 +558,7 @@ class AgentIT {
         try (Grapevine worker =
                 Grapevine.start("worker", "127.0.0.1:" + a.node().port())) {
             worker.awaitMembers(2, Duration.ofSeconds(60));
+            await().until(worker.ring("jobs")::isStable);
             for (int i = 0; i < 50; i++)
                 assertThat(worker.ring("jobs").owner("job-" + i)).contains("worker");
         }
@@ -576,8 +577,7 @@ class AgentIT {
                 .containsExactlyInAnyOrder(
                         new String(
                                 ("odd=" + unusualValue).getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1),
-                        "usual=1",
-                        "weight=0");
+                        "usual=1");
 
         try (Grapevine other = Grapevine.start("other", "127.0.0.1:" + a.node().port())) {
             other.rpc().onRequest("grapevine/view", call -> call.respond("no JSON"));

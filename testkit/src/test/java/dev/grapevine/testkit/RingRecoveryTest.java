@@ -76,6 +76,28 @@ class RingRecoveryTest {
         monitor.awaitOwners(RECOVERY);
     }
 
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void forceLeaveAlsoWorksForVotersThatWereReaped(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).reapFailedAfter(ofSeconds(20)));
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        cluster.crash(1);
+        cluster.crash(2);
+        monitor.runFor(ofMinutes(3));
+        cluster.add();
+        cluster.always("reaping proves no death", ofSeconds(30), monitor::noneOwned);
+        cluster.node(3).forceLeave("node-1").join(); // it has never been a member together with them
+        cluster.node(3).forceLeave("node-2").join();
+        monitor.awaitOwners(RECOVERY);
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 2, joined = false)
+    void aMemberThatLeavesDuringTheColdStartGetsNoKeys(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = new OwnershipMonitor(cluster, 4);
+        monitor.runFor(ofSeconds(3));
+        cluster.node(1).close();
+        monitor.awaitOwners(ofSeconds(2));
+    }
+
     @GrapevineTest(nodes = 3, seeds = 5)
     void membersThatAllLeaveAtOnceHandTheirVotesToTheNewOnes(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);

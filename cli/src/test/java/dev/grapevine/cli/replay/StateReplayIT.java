@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replays of replicated state repeat every effect, byte for byte, including those of state restored from disk. */
+/** Replays of replicated state and rings repeat every effect, byte for byte, including those of state restored from disk. */
 class StateReplayIT {
     private static final KeyFinder KEYS = KeyFinder.among(List.of());
 
@@ -61,6 +61,30 @@ class StateReplayIT {
             loop.close();
         }
         assertReplays(directory, 4);
+    }
+
+    @Test
+    void ringsReplayThroughAHandOff(@TempDir Path directory) throws IOException {
+        List<Grapevine> nodes = new ArrayList<>();
+        try {
+            for (int i = 0; i < 3; i++) {
+                Grapevine.Builder builder = Grapevine.builder("node-" + i)
+                        .dataDirectory(directory.resolve("disk-" + i))
+                        .record(directory.resolve("rec"));
+                if (i > 0) builder.seeds(nodes.getFirst().address().toString());
+                nodes.add(builder.start(node -> {
+                    node.ring("available");
+                    node.ring("exclusive").quorum(3);
+                }));
+            }
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> nodes.stream()
+                            .allMatch(node -> node.ring("exclusive").isStable()));
+            nodes.getLast().close();
+        } finally {
+            nodes.forEach(Grapevine::kill);
+        }
+        assertReplays(directory.resolve("rec"), 3);
     }
 
     private static void write(Grapevine node, int round) {

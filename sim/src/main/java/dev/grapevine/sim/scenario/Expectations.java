@@ -12,6 +12,7 @@ record Expectations(Map<String, Double> limits, boolean exactlyFaulty) {
             "detect-median",
             "detect-p999",
             "failed-at-most",
+            "owned-within",
             "state-converged-within",
             "state-stale-at-most");
     private static final List<String> NUMBERS = List.of(

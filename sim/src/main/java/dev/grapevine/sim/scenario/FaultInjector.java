@@ -220,7 +220,7 @@ final class FaultInjector {
             case "move" -> move(host);
             case "swap" -> swap(host);
             case "wrong-seed" -> run.joinWrongCluster(host);
-            case "leave" -> sim.command(host, new MemberCommand.Leave());
+            case "leave" -> run.leave(host);
             case "gossip" -> {
                 byte[] payload = ("rumor of " + host.index()).getBytes(StandardCharsets.UTF_8);
                 sim.command(host, new PublishRumor(payload));

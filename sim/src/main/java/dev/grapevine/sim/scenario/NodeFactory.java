@@ -6,6 +6,7 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.BootContext;
 import dev.grapevine.sim.Disk;
@@ -79,6 +80,7 @@ final class NodeFactory implements MachineFactory {
     public void published(Event event, Disk disk) {
         if (event instanceof NodeEvent.KnownPeersChanged) disk.write(KNOWN_PEERS, event);
         if (event instanceof StateEvent.Persist persist) PersistedState.persist(persist, disk);
+        if (event instanceof RingEvent.PersistToken(long token)) PersistedState.persistToken(token, disk);
     }
 
     /** Returns the cluster of a host. Hosts are assigned round-robin, so adjacent hosts are in different clusters. */

@@ -8,9 +8,10 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Stores replicated state on a host's disk, and restores it when the host starts again. */
+/** Stores replicated state and the fencing token on a host's disk, and restores it when the host starts again. */
 final class PersistedState {
     private static final String FILE_PREFIX = "state ";
+    private static final String TOKEN_FILE = "fencing token";
 
     private PersistedState() {}
 
@@ -20,6 +21,15 @@ final class PersistedState {
             if (item.value() == null) disk.delete(name);
             else disk.write(name, item);
         }
+    }
+
+    static void persistToken(long token, Disk disk) {
+        disk.write(TOKEN_FILE, Math.max(token, token(disk)));
+    }
+
+    /** Returns the persisted fencing token; 0 if there is none. */
+    static long token(Disk disk) {
+        return disk.files().get(TOKEN_FILE) instanceof Long token ? token : 0;
     }
 
     /** Returns the restore command, which is the first input of a restarted node. */

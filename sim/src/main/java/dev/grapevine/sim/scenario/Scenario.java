@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigResolveOptions;
 import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.OpenRing;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
@@ -43,6 +44,7 @@ public final class Scenario {
             "churn",
             "two-clusters",
             "swarm",
+            "leases",
             "years",
             "overload",
             "hours",
@@ -85,6 +87,9 @@ public final class Scenario {
     /** How long members keep the messages of topics. */
     final int retentionMillis;
 
+    /** The expected size of a ring that all nodes open; 0 for no ring. */
+    final int ringQuorum;
+
     final long rampUpNanos;
     final long durationNanos;
     final Link link;
@@ -115,6 +120,8 @@ public final class Scenario {
         awaitFraction = state.number("await-fraction", 0, 0, 1);
         state.rejectUnknownKeys();
         retentionMillis = (int) (root.nanos("retention", 600 * SECOND) / 1_000_000);
+        ringQuorum = root.integer("ring-quorum", 0, 0, OpenRing.MAX_EXPECTED);
+        if (clusters > 1 && ringQuorum > 0) throw root.error("ring-quorum requires clusters = 1, not " + clusters);
         rampUpNanos = root.nanos("ramp-up", 0);
         durationNanos = root.nanos("duration", 60 * SECOND);
         if (durationNanos == 0) throw root.error("duration must be positive");
@@ -180,7 +187,7 @@ public final class Scenario {
         names.addAll(others.keySet());
         String chosen = root.choice("protocol", names, NATIVE);
         if (chosen.equals(NATIVE)) return null;
-        for (String key : List.of("settings", "profile", "rumors", "state", "writes"))
+        for (String key : List.of("settings", "profile", "rumors", "state", "writes", "ring-quorum"))
             if (root.has(key)) throw root.error(key + " applies only to the native protocol, not to " + chosen);
         return others.get(chosen);
     }

@@ -3,6 +3,8 @@ package dev.grapevine.sim.scenario;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.ring.RingCommand;
+import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.PacketCapture;
@@ -38,6 +40,7 @@ public final class ScenarioRun {
     private final FaultInjector faults;
     private final StateMetrics state;
     private final DeliveryChecker deliveries;
+    private final @Nullable LeaseChecker leases;
     private final DailyUsage days;
     private final @Nullable PacketCapture capture;
     private long bytesBeforeLastMinute;
@@ -48,6 +51,7 @@ public final class ScenarioRun {
     private long lastFaultNanos;
     private long lastWriteNanos;
     private long stateConvergedAtNanos = -1;
+    private long ownedAtNanos = -1; // when every key had an owner after the last fault
     private double seedShare = -1;
 
     /** Sets up a run without starting it. */
@@ -66,6 +70,13 @@ public final class ScenarioRun {
         sim.network().link(scenario.link);
         deliveries = new DeliveryChecker(sim, factory, scenario.retentionMillis, runMetrics::violation);
         sim.observe(deliveries);
+        // Forged packets can make a voter promise anything.
+        leases = scenario.ringQuorum == 0
+                ? null
+                : new LeaseChecker(sim, scenario.ringQuorum, (invariant, detail) -> {
+                    if (!runMetrics.isForged()) runMetrics.violation(invariant, detail);
+                });
+        if (leases != null) sim.observe(leases);
         days = new DailyUsage(sim);
         capture = scenario.faults.stream()
                         .anyMatch(fault -> List.of("replay", "extreme-values").contains(fault.kind()))
@@ -222,6 +233,8 @@ public final class ScenarioRun {
         Map<String, Object> events = new LinkedHashMap<>();
         runMetrics.events().forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
         metrics.put("memberEvents", events);
+        if (leases != null)
+            metrics.put("ownedSeconds", ownedAtNanos < 0 ? null : (ownedAtNanos - lastFaultNanos) / 1e9);
         if (!scenario.writes.isEmpty()) {
             metrics.putAll(state.metrics());
             metrics.put(
@@ -255,6 +268,7 @@ public final class ScenarioRun {
     void join(Host host) {
         if (scenario.protocolSettings.persistState() && host.boots() > 1)
             sim.command(host, PersistedState.restore(sim.backup(host)));
+        if (leases != null) leases.open(host);
         if (scenario.joinByName) {
             sim.command(host, new MemberCommand.Join(List.of(SEED_NAME)));
             return;
@@ -267,6 +281,18 @@ public final class ScenarioRun {
             if (i != host.index() && !hasLeft(sim.hosts().get(i)))
                 seeds.add(sim.hosts().get(i));
         join(host, seeds.isEmpty() ? List.of(sim.hosts().get(first)) : seeds);
+    }
+
+    /** Makes a host leave gracefully, after it has handed off its keys. */
+    void leave(Host host) {
+        Runnable leave = () -> sim.command(host, new MemberCommand.Leave());
+        if (leases == null) leave.run();
+        else {
+            CommandResult handOff = sim.command(host, new RingCommand.HandOff());
+            handOff.whenDone(() -> {
+                if (handOff.rejectionReason() == null) leave.run();
+            });
+        }
     }
 
     static boolean hasLeft(Host host) {
@@ -299,6 +325,7 @@ public final class ScenarioRun {
                 && !scenario.writes.isEmpty()
                 && sinceQuiet(now) > 0
                 && state.isConverged(ScenarioRun::isMember)) stateConvergedAtNanos = now;
+        if (leases != null && ownedAtNanos < 0 && now > lastFaultNanos && leases.isFullyOwned()) ownedAtNanos = now;
         boolean joining = joinedAtNanos < 0 && now >= lastStartNanos;
         boolean healing = now > lastFaultNanos && convergedAtNanos < 0;
         if (!joining && !healing || !viewsAreEqual()) return;
@@ -354,6 +381,7 @@ public final class ScenarioRun {
                         "state-converged-within", stateConvergedAtNanos < 0 ? -1 : sinceQuiet(stateConvergedAtNanos));
             expectWithin("state-stale-at-most", state.maxStalenessNanos());
         }
+        if (!runMetrics.isForged()) expectWithin("owned-within", ownedAtNanos < 0 ? -1 : ownedAtNanos - lastFaultNanos);
         deliveries.checkCompleteness();
         long up = sim.hosts().stream().filter(Host::isUp).count();
         expectAtMost("idle-bytes", (bytesSent() - bytesBeforeLastMinute) / 60.0 / Math.max(1, up));

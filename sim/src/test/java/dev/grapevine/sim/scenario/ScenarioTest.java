@@ -46,6 +46,15 @@ class ScenarioTest {
         assertThat(scenario.nodes()).isPositive();
     }
 
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
+    void noKeyHasTwoOwnersUnderRandomFaults(long seed) {
+        assertThat(new ScenarioRun(Scenario.read("leases", seed, Map.of()))
+                        .run()
+                        .violations())
+                .isEmpty();
+    }
+
     /** Regression seeds that once violated an invariant. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {284, 340, 549, 4554, 4599, 4621, 5083, 10889, 98413})

@@ -28,16 +28,17 @@ class ClientOutputIT {
             "(?m)^.*(version = |\"version\": \"|_procs|goroutines|(event|query|member)_time|_queue|Query time).*$");
 
     @AutoClose
-    private static final LoopbackAgents AGENTS = new LoopbackAgents();
+    private static LoopbackAgents agents;
 
     private static SerfProcess real;
     private static SerfProcess ours;
 
     @BeforeAll
     static void startOneOfEach() throws IOException {
+        agents = new LoopbackAgents(); // not in an initializer, where a skip would be an error
         String handler = "-event-handler=query:load=cat; echo done";
-        real = AGENTS.start(SerfProcess.Kind.REAL, "alpha", "-tag=role=web", handler);
-        ours = AGENTS.start(SerfProcess.Kind.OURS, "alpha", "-tag=role=web", handler);
+        real = agents.start(SerfProcess.Kind.REAL, "alpha", "-tag=role=web", handler);
+        ours = agents.start(SerfProcess.Kind.OURS, "alpha", "-tag=role=web", handler);
     }
 
     static Stream<String> commands() {
