@@ -37,6 +37,7 @@ final class FullReconciliation {
     private static final int MAX_CHANGED_KEYS = 4096; // keys that may change on either side during a session
     private static final int MAX_RESPONDER_SESSIONS = 64;
     private static final int MAX_BACKOFF_SHIFT = 6;
+    private static final int MAX_TIMEOUT_SHIFT = 3;
     private static final int INDEX_BATCH = 2_000;
     private static final long INDEX_INTERVAL_NANOS = 1_000_000;
 
@@ -176,9 +177,15 @@ final class FullReconciliation {
                 List.copyOf(session.changed)); // keys that changed after the comparison began
     }
 
+    // Grows after failures: under packet loss TCP may need longer than the base timeout, and a late response is
+    // useless.
+    private long fetchDeadlineNanos() {
+        return replica.nowNanos + (timeoutNanos << Math.min(backoffShift + 1, MAX_TIMEOUT_SHIFT));
+    }
+
     private void request(InitiatorSession session, boolean allOthers, long[] requestedIds, List<StateKey> keys) {
         session.changed.clear();
-        session.deadlineNanos = replica.nowNanos + timeoutNanos;
+        session.deadlineNanos = fetchDeadlineNanos();
         // The peer may have archived origins that only differing entries reference. Ask for its progress on them.
         VersionVector combined = VersionVector.EMPTY;
         for (StateKey key : session.localOnly)
@@ -195,7 +202,7 @@ final class FullReconciliation {
     void onMessage(Address from, Entries entries) {
         InitiatorSession session = initiatorSession;
         if (session == null || !session.peer.equals(from) || session.exchange != entries.exchange()) return;
-        session.deadlineNanos = replica.nowNanos + timeoutNanos;
+        session.deadlineNanos = fetchDeadlineNanos();
         isMerging = true;
         for (KeyedEntry item : entries.items()) {
             session.received.put(item.key(), item.entry());
