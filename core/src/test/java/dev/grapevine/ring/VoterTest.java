@@ -24,7 +24,9 @@ class VoterTest {
     private final Voter voter = new Voter(A.id());
 
     private static Configuration configuration(long epoch, long votersEpoch, List<Process> voters, Process... members) {
-        List<Entry> entries = List.of(members).stream().map(member -> new Entry(member, 1, 3, 1, 1)).toList();
+        List<Entry> entries = List.of(members).stream()
+                .map(member -> new Entry(member, 1, 3, 1, 1))
+                .toList();
         return new Configuration(epoch, 1, votersEpoch, 3, voters, entries);
     }
 

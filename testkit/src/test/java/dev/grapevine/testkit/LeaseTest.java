@@ -230,6 +230,16 @@ class LeaseTest {
         monitor.awaitOwnersOutside(List.of(leader), ofSeconds(20));
     }
 
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aRestartedMajorityWaitsOutTheLeaseOfTheSurvivor(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        int leader = monitor.leader();
+        cluster.partition(leader);
+        for (int i = 1; i <= 2; i++) cluster.crash((leader + i) % 3);
+        for (int i = 1; i <= 2; i++) cluster.start((leader + i) % 3);
+        monitor.awaitOwnersOutside(List.of(leader), FAILOVER);
+    }
+
     @GrapevineTest(nodes = 5, seeds = 2)
     void aSlowListenerDelaysOnlyTheKeysOfItsOwnMemberAndRing(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);

@@ -22,7 +22,10 @@ class SlowHandlerTest {
         Grapevine node = cluster.node(0);
         node.rpc().onRequest("slow", request -> cluster.runFor(Duration.ofSeconds(20)));
         node.rpc().request("node-0", "slow", "", Duration.ofSeconds(21)).join();
-        cluster.eventually("it owns the key", Duration.ofSeconds(2), () -> node.ring("slow").owns("key"));
+        cluster.eventually(
+                "it owns the key",
+                Duration.ofSeconds(2),
+                () -> node.ring("slow").owns("key"));
         node.rpc().requestOwner("slow", "key", "", Duration.ofSeconds(21)).join();
         assertThatThrownBy(() -> node.rpc()
                         .request("node-0", "slow", "", Duration.ofSeconds(19))
