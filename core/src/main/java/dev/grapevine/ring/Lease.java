@@ -34,6 +34,7 @@ final class Lease {
     private Configuration configuration = Configuration.NONE;
     private Deadline[] granted = {}; // by seat
     private long[] heardNanos = {}; // by seat
+    private long[] roundTripNanos = {}; // by seat: the last one measured
     private Deadline until = Deadline.PAST;
 
     /** @param firstRound random, so that a response to an earlier process at this address matches no round */
@@ -47,8 +48,11 @@ final class Lease {
         configuration = next;
         if (next.votersEpoch() == previous.votersEpoch() && next.voters().equals(previous.voters())) return;
         long[] heardBefore = heardNanos;
+        long roundTripBefore = roundTripNanos();
         granted = new Deadline[next.voters().size()];
         heardNanos = new long[granted.length];
+        roundTripNanos = new long[granted.length];
+        Arrays.fill(roundTripNanos, roundTripBefore);
         for (int seat = 0; seat < granted.length; seat++) {
             int before = previous.seatOf(next.voters().get(seat).id());
             granted[seat] = Deadline.PAST;
@@ -76,6 +80,7 @@ final class Lease {
         for (Round round : rounds) {
             if (round.number() != renewal.round()) continue;
             heardNanos[seat] = nowNanos;
+            roundTripNanos[seat] = nowNanos - (round.until().nanos() - DURATION_NANOS);
             if (renewal.isGranted()
                     && renewal.epoch() >= configuration.votersEpoch()
                     && round.until().nanos() > granted[seat].nanos()) {
@@ -92,6 +97,13 @@ final class Lease {
         Deadline[] sorted = granted.clone();
         Arrays.sort(sorted, Comparator.comparingLong(Deadline::nanos));
         return sorted[sorted.length - voters];
+    }
+
+    /** Returns how long it takes to hear from a majority of the voters. */
+    long roundTripNanos() {
+        long[] sorted = roundTripNanos.clone();
+        Arrays.sort(sorted);
+        return sorted.length == 0 ? 0 : sorted[sorted.length / 2];
     }
 
     Deadline until() {

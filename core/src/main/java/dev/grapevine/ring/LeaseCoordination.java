@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMembers.Live;
 import dev.grapevine.ring.RingMessage.Accept;
@@ -19,7 +20,10 @@ import dev.grapevine.ring.RingMessage.Rejected;
 import dev.grapevine.ring.RingMessage.Renew;
 import dev.grapevine.ring.RingMessage.Renewal;
 import dev.grapevine.ring.RingMessage.Report;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +59,8 @@ final class LeaseCoordination implements Coordination {
     private long fetchNanos;
     private long adoptedNanos;
     private boolean reachesQuorum;
+    private int reachableVoters; // this and the next are up to date only without a lease
+    private List<String> missingVoters = List.of();
     private long withdrawnNanos = Long.MAX_VALUE; // when this node stops waiting for its seat to be taken
     private boolean hasWithdrawn = true;
 
@@ -203,10 +209,12 @@ final class LeaseCoordination implements Coordination {
             this.members = members;
             listedOwners = members.owners(listedOwners);
             holder.refreshTable(context);
+            if (configuration.epoch() == 0) renewNanos = 0; // one of them may know the configuration
         }
         holder.advance(goal, context);
         if (goal.weight() > announcedWeight || holdings.isReleased()) announcedWeight = goal.weight();
         reachesQuorum = lease.reachesQuorum(now);
+        if (!holder.isLeased()) countVoters(now);
         boolean isNeeded = holder.hasEntry() || proposer != null;
         boolean isWithdrawing = announcedWeight == ABSENT;
         // The voters evict it by then in any case.
@@ -224,13 +232,33 @@ final class LeaseCoordination implements Coordination {
         else recovery.reset();
     }
 
+    private void countVoters(long nowNanos) {
+        List<String> missing = new ArrayList<>();
+        for (int seat = 0; seat < configuration.voters().size(); seat++)
+            if (!lease.isReachable(seat, nowNanos))
+                missing.add(configuration.voters().get(seat).name());
+        missing.sort(null);
+        missingVoters = missing;
+        reachableVoters = configuration.voters().size() - missing.size();
+    }
+
+    /** Returns whether a member has opened the ring but is not admitted yet. It could take the seat of a leaving node. */
+    private boolean hasApplicants() {
+        Set<String> admitted = new HashSet<>();
+        for (Entry entry : configuration.entries()) admitted.add(entry.name());
+        return members.live().stream()
+                .anyMatch(member -> member.ring().expected() > 0 && !admitted.contains(member.name()));
+    }
+
     private boolean isRecovering() {
         return !reachesQuorum && goal.weight() != ABSENT;
     }
 
     private void renew(RingContext context) {
         long now = context.nowNanos();
-        Report report = holder.report(goal, context);
+        boolean givesUpVote =
+                announcedWeight == ABSENT && (now >= withdrawnNanos - Lease.PROMISE_NANOS / 2 || !hasApplicants());
+        Report report = holder.report(goal, givesUpVote, context);
         boolean isNew = now >= renewNanos || !report.equals(sentReport) && holder.asksForChange(report);
         if (!isNew && now < retryNanos) return;
         if (isNew) {
@@ -266,8 +294,8 @@ final class LeaseCoordination implements Coordination {
 
     /** Compares epochs with a random member, which may know a newer configuration that has none of these voters. */
     private void contactOutsider(Renew renew, RingContext context) {
-        if (members.live().isEmpty()) return;
-        Live member = members.live().get(context.random().nextInt(members.live().size()));
+        Live member = members.randomPeer(context);
+        if (member == null) return;
         boolean isKnown = reachesQuorum
                 ? configuration.entries().stream()
                         .anyMatch(entry -> entry.name().equals(member.name()))
@@ -316,8 +344,7 @@ final class LeaseCoordination implements Coordination {
     public String unavailableReason() {
         if (holder.isLeased() || goal.weight() == ABSENT) return "";
         if (!reachesQuorum) return recovery.blocker().isEmpty() ? "waiting for a quorum of voters" : recovery.blocker();
-        if (configuration.voters().size() >= configuration.leaseQuorum()) return "waiting for a lease";
-        return "no quorum: " + configuration.leaseQuorum() + " members are needed and "
-                + configuration.voters().size() + " can be reached";
+        if (reachableVoters >= configuration.leaseQuorum()) return "waiting for a lease";
+        return Recovery.tooFew(configuration.leaseQuorum(), reachableVoters, missingVoters);
     }
 }

@@ -110,12 +110,15 @@ final class LeaseHolder {
         return mine.minus(missing).union(Handoff.available(missing, table, owners.indexOf(entry), since, released));
     }
 
-    /** Returns the report for the present epoch. */
-    Report report(Goal goal, RingContext context) {
-        boolean isLeaving = goal.weight() == Coordination.ABSENT;
+    /**
+     * Returns the report for the present epoch.
+     *
+     * @param isLeaving whether the node gives up its vote
+     */
+    Report report(Goal goal, boolean isLeaving, RingContext context) {
         if (entry == null) {
             // Slots would be without an owner if they went to a node that cannot get a lease.
-            boolean joins = !isLeaving && lease.reachesQuorum(context.nowNanos());
+            boolean joins = goal.weight() != Coordination.ABSENT && lease.reachesQuorum(context.nowNanos());
             return new Report(
                     joins ? context.selfName() : "",
                     joins ? goal.weight() : Coordination.ABSENT,

@@ -79,13 +79,18 @@ final class Proposer {
         if (other <= highestBallot) return;
         highestBallot = other;
         yields = Math.min(yields + 1, MAX_YIELD_FACTOR);
-        stop(context.nowNanos() + context.random().nextLong(YIELD_NANOS / 2, yields * YIELD_NANOS));
+        stop(context.nowNanos() + attemptNanos() + context.random().nextLong(YIELD_NANOS / 2, yields * YIELD_NANOS));
     }
 
     /** Notes a proposal that reached this node's voter. Should its proposer fail, another must finish the job. */
     void onAccept(long other, RingContext context) {
         onBallot(other, context);
-        checkNanos = Math.min(checkNanos, context.nowNanos() + YIELD_NANOS);
+        checkNanos = Math.min(checkNanos, context.nowNanos() + attemptNanos() + YIELD_NANOS);
+    }
+
+    /** Returns how long two phases take. */
+    private long attemptNanos() {
+        return 2 * lease.roundTripNanos();
     }
 
     private void stop(long untilNanos) {
@@ -157,7 +162,7 @@ final class Proposer {
         if (expiry > now && !voter.isUndecided() && !planner.differs(plan(Set.of(), Set.of(), context))) return;
         int ahead = 0;
         for (int i = 0; i < seat; i++) if (lease.isReachable(i, now)) ahead++;
-        dueNanos = Math.max(now, notBeforeNanos) + ahead * STAGGER_NANOS;
+        dueNanos = Math.max(now, notBeforeNanos) + ahead * (STAGGER_NANOS + lease.roundTripNanos());
     }
 
     private Configuration plan(Set<Long> expired, Set<Long> overdue, RingContext context) {

@@ -11,6 +11,7 @@ import dev.grapevine.ring.RingMessage.Departed;
 import dev.grapevine.ring.RingMessage.Poll;
 import dev.grapevine.ring.RingMessage.PollReply;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,7 +32,7 @@ final class Recovery {
 
     private static final long EPOCHS_PER_MILLI = 1_000;
     private static final long STAGGER_NANOS = 1_000 * MS; // the first member's turn comes after one such wait
-    private static final long POLL_TIMEOUT_NANOS = 1_000 * MS;
+    private static final long POLL_TIMEOUT_NANOS = Lease.DURATION_NANOS / 2; // slower members could hardly keep a lease
 
     private enum Phase {
         IDLE,
@@ -82,12 +83,8 @@ final class Recovery {
 
     /** Tells a random member which voters have left, since it may have joined later or missed it. */
     private void gossipDeparted(RingMembers members, RingContext context) {
-        if (departed.isEmpty() || members.live().isEmpty()) return;
-        context.send(
-                members.live()
-                        .get(context.random().nextInt(members.live().size()))
-                        .name(),
-                new Departed(List.copyOf(departed)));
+        Live peer = departed.isEmpty() ? null : members.randomPeer(context);
+        if (peer != null) context.send(peer.name(), new Departed(List.copyOf(departed)));
     }
 
     /** Abandons the attempt in progress. */
@@ -115,13 +112,17 @@ final class Recovery {
         }
         missing.removeAll(present);
         if (present.size() < Configuration.majority(expected))
-            return "no quorum: " + Configuration.majority(expected) + " members are needed and " + present.size()
-                    + " can be reached" + (missing.isEmpty() ? "" : "; missing: " + RingMembers.list(missing));
+            return tooFew(Configuration.majority(expected), present.size(), missing);
         if (missing.size() >= Configuration.majority(Configuration.seatsFor(expected))
                 || voters > 0 && presentVoters < Configuration.majority(voters))
             return "no quorum: these unreachable members may have one: " + RingMembers.list(missing)
                     + "; if they are gone for good, remove them with forceLeave";
         return "";
+    }
+
+    static String tooFew(int needed, int reachable, Collection<String> missing) {
+        return "no quorum: " + needed + " members are needed and " + reachable + " can be reached"
+                + (missing.isEmpty() ? "" : "; missing: " + RingMembers.list(missing));
     }
 
     /** Called while this node takes part but reaches no quorum. */

@@ -65,6 +65,15 @@ public final class RingMembers {
         return live;
     }
 
+    /** Returns a random live member other than this node; null if there is none. */
+    @Nullable
+    Live randomPeer(RingContext context) {
+        if (live.isEmpty()) return null;
+        int index = context.random().nextInt(live.size());
+        if (live.get(index).name().equals(context.selfName())) index = (index + 1) % live.size();
+        return live.get(index).name().equals(context.selfName()) ? null : live.get(index);
+    }
+
     /** Returns the names of the failed members, sorted. */
     List<String> failed() {
         return failed;

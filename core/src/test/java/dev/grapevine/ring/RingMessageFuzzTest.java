@@ -5,7 +5,7 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Fuzzes the rumor codec: an input is either rejected as malformed or re-encodes to the same bytes. */
+/** Fuzzes the ring codec: an input is either rejected as malformed or re-encodes to the same bytes. */
 class RingMessageFuzzTest {
     @FuzzTest(maxDuration = "1m")
     void decodeRejectsOrRoundTrips(byte[] input) {

@@ -7,7 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Latency;
+import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
 import dev.grapevine.sim.Network;
 import dev.grapevine.sim.Partition;
@@ -106,6 +109,27 @@ class LeaseTest {
             cluster.after(Duration.ZERO, cluster.node(leader)::close);
             monitor.awaitOwnersOutside(List.of(leader), ofMillis(500));
         }
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 3)
+    void theOnlyVoterHandsItsVoteToAMemberThatHasJustJoined(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        cluster.add().awaitMembers(2, ofSeconds(1));
+        cluster.after(Duration.ZERO, cluster.node(0)::close);
+        monitor.awaitOwnersOutside(List.of(0), ofMillis(500));
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 2, profile = Profile.WAN)
+    void aSlowNetworkAddsThreeRoundTrips(SimulatedCluster cluster) {
+        Duration roundTrip = ofMillis(500);
+        cluster.link(Link.LAN.latency(new Latency.Constant(roundTrip.toNanos() / 2)));
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        int leader = monitor.leader();
+        cluster.after(Duration.ZERO, cluster.node(leader)::close);
+        monitor.awaitOwnersOutside(List.of(leader), ofMillis(500).plus(roundTrip.multipliedBy(3)));
+        monitor.runFor(ofSeconds(5));
+        cluster.powerOff(monitor.leader());
+        monitor.awaitOwners(FAILOVER.plus(roundTrip.multipliedBy(3)));
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)

@@ -36,11 +36,15 @@ class RingRecoveryTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
-    void aRingStopsWhenTooManyHaveLeftAndResumesWithANewMember(SimulatedCluster cluster) {
+    void aRingStopsWhenTooManyAreGoneAndResumesWithANewMember(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
-        for (int i = 4; i >= 2; i--) cluster.node(i).close();
+        cluster.node(4).close();
+        cluster.node(3).close();
+        cluster.crash(2);
         monitor.runFor(ofSeconds(4));
         cluster.always("nobody owns a key", ofSeconds(20), monitor::noneOwned);
+        assertThat(monitor.ring(0).unavailableReason().orElseThrow())
+                .endsWith("3 members are needed and 2 can be reached; missing: node-2");
         cluster.add();
         monitor.awaitOwners(ofSeconds(2));
     }
