@@ -220,7 +220,7 @@ final class PeerCoordination implements Coordination {
 
     @Override
     public boolean isStable() {
-        return (isEstablished || weight == ABSENT) && holdings.isReleased() && claims.isEmpty();
+        return (isEstablished || weight == ABSENT) && holdings.isReleased();
     }
 
     @Override

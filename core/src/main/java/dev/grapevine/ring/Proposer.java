@@ -41,7 +41,7 @@ final class Proposer {
     private long checkNanos; // when to look for a reason to propose
     private long dueNanos = Long.MAX_VALUE; // when to propose, or to resend during an attempt
     private long notBeforeNanos;
-    private long highestBallot;
+    private long highestBallot = Prepare.PRE_VOTE;
     private int yields;
 
     // The attempt in progress.
@@ -149,7 +149,7 @@ final class Proposer {
         if (now >= checkNanos) check(context);
         if (now < dueNanos) return;
         if (!lease.reachesQuorum(now)) stop(now + Lease.RETRY_NANOS); // it would only disturb those who do
-        else if (ballot == 0) prepare(context);
+        else if (ballot == 0) prepare(needsNoPreVote(context) ? nextBallot() : Prepare.PRE_VOTE, context);
         else if (proposal == null && promises.size() >= current.paxosQuorum()) propose(context);
         else send(context);
     }
@@ -173,12 +173,22 @@ final class Proposer {
                 name -> RingMembers.zone(context.node().member(name)));
     }
 
-    private void prepare(RingContext context) {
+    /** Only this voter may think that a lease has ended, or that none is overdue. Members' reports are certain. */
+    private boolean needsNoPreVote(RingContext context) {
+        return voter.isUndecided()
+                || !plan(Set.of(), Set.of(), context).entries().equals(current.entries());
+    }
+
+    private long nextBallot() {
         // The remainder makes ballots of different voters distinct.
-        ballot = (Math.max(highestBallot, voter.promisedBallot()) / Configuration.MAX_SEATS + 1)
+        highestBallot = (Math.max(highestBallot, voter.promisedBallot()) / Configuration.MAX_SEATS + 1)
                         * Configuration.MAX_SEATS
                 + seat;
-        highestBallot = ballot;
+        return highestBallot;
+    }
+
+    private void prepare(long next, RingContext context) {
+        ballot = next;
         promises.clear();
         accepts.clear();
         proposal = null;
@@ -196,12 +206,14 @@ final class Proposer {
             Set<Long> expired = reportedBy(current.paxosQuorum(), Promise::expired);
             Configuration next = plan(expired, reportedBy(current.paxosQuorum(), Promise::overdue), context);
             if (!planner.differs(next) && !voter.isUndecided()) {
-                stop(context.nowNanos() + Lease.RETRY_NANOS);
+                stop(context.nowNanos());
+                checkNanos = context.nowNanos() + Lease.RETRY_NANOS;
                 return;
             }
             proposal = new Proposal(next, List.copyOf(expired));
         }
-        send(context);
+        if (ballot == Prepare.PRE_VOTE) prepare(nextBallot(), context);
+        else send(context);
     }
 
     private void send(RingContext context) {

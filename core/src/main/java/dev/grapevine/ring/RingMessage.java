@@ -136,6 +136,9 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
 
     /** Phase 1a. */
     record Prepare(long epoch, long ballot) implements Body {
+        /** A ballot that only asks which leases have ended, and so disturbs no other proposer (Raft's pre-vote). */
+        static final long PRE_VOTE = 1;
+
         @Override
         public Prepare visitFields(Fields f) {
             return new Prepare(counter(epoch, f), counter(ballot, f));

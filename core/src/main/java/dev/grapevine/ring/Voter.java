@@ -87,15 +87,17 @@ final class Voter {
     }
 
     RingMessage.Body onPrepare(Prepare prepare, long nowNanos) {
-        if (prepare.ballot() < promisedBallot) return new Rejected(configuration.epoch(), promisedBallot);
-        promisedBallot = prepare.ballot();
+        if (prepare.ballot() != Prepare.PRE_VOTE) {
+            if (prepare.ballot() < promisedBallot) return new Rejected(configuration.epoch(), promisedBallot);
+            promisedBallot = prepare.ballot();
+        }
         List<Long> expired = new ArrayList<>();
         List<Long> overdue = new ArrayList<>();
         grantedNanos.forEach((process, nanos) -> {
             if (nowNanos >= expiryNanos(nanos)) expired.add(process);
             if (nowNanos - nanos >= Lease.OVERDUE_NANOS) overdue.add(process);
         });
-        return new Promise(configuration.epoch(), promisedBallot, id, acceptedBallot, accepted, expired, overdue);
+        return new Promise(configuration.epoch(), prepare.ballot(), id, acceptedBallot, accepted, expired, overdue);
     }
 
     /** Returns null while a lease of an evicted process still runs; the proposer retries. */

@@ -132,6 +132,24 @@ class LeaseTest {
         monitor.awaitOwners(FAILOVER.plus(roundTrip.multipliedBy(3)));
     }
 
+    @GrapevineTest(nodes = 5, seeds = 10)
+    void aBrokenLinkBetweenTwoVotersDelaysNoChange(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        int first = cluster.random().nextInt(5);
+        int second = (first + 1 + cluster.random().nextInt(4)) % 5;
+        cluster.oneWay(first, second);
+        cluster.oneWay(second, first);
+        cluster.always("no key moves", ofSeconds(10), monitor::allOwned);
+        cluster.node(second).setTags(Map.of("weight", "5"));
+        monitor.runFor(ofSeconds(3));
+        assertThat(IntStream.range(0, 5)).allMatch(i -> monitor.ring(i).isStable());
+        cluster.crash(IntStream.range(0, 5)
+                .filter(i -> i != first && i != second)
+                .findFirst()
+                .orElseThrow());
+        monitor.awaitOwners(FAILOVER);
+    }
+
     @GrapevineTest(nodes = 5, seeds = 3)
     void aCrashMovesNoKeyOfAnotherMember(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);

@@ -269,6 +269,19 @@ class RingTest {
         awaitOwned(cluster);
     }
 
+    @GrapevineTest(nodes = 4, seeds = 2)
+    void aMemberThatMissedAJoinWhilePausedBecomesStable(SimulatedCluster cluster) {
+        openAll(cluster);
+        cluster.pause(3);
+        cluster.add();
+        cluster.runFor(TIMEOUT);
+        cluster.add();
+        cluster.runFor(Duration.ofSeconds(1));
+        cluster.resume(3);
+        cluster.runFor(TIMEOUT);
+        assertThat(cluster.nodes()).allMatch(node -> ring(node).isStable());
+    }
+
     @GrapevineTest(nodes = 4, seeds = 8)
     void withoutAQuorumHandOffsAreOrderedWhileMembersSeeEachOther(SimulatedCluster cluster) {
         openAll(cluster);
