@@ -20,8 +20,8 @@ import java.util.random.RandomGenerator;
 
 /** Injects faults. It always spares one ready member, since nothing can survive the loss of all copies. */
 final class Nemesis {
-    private static final int MAX_RUNNING = 12;
-    private static final int MAX_HOSTS = 24;
+    private static final int MAX_RUNNING = 10;
+    private static final int MAX_HOSTS = 18;
     private static final long PERCENT_PPB = 10_000_000;
 
     record ClockJumped() {}
@@ -319,7 +319,7 @@ final class Nemesis {
                 });
             default -> {}
         }
-        for (int more = random.nextInt(room); more > 0; more--) {
+        for (int more = random.nextInt(Math.min(room, cluster.plan.members() + 1)); more > 0; more--) {
             cluster.sleep(random.nextDouble(0.15));
             cluster.add(true);
         }

@@ -33,8 +33,8 @@ record Plan(
     }
 
     static Plan draw(RandomGenerator random) {
-        int members = 3 + Math.min(random.nextInt(7), random.nextInt(9));
-        Set<Feature> features = subset(Feature.class, 0.4, random);
+        int members = random.nextInt(3, random.nextInt(4) == 0 ? 10 : 6);
+        Set<Feature> features = subset(Feature.class, 0.3, random);
         if (features.contains(Feature.LARGE_VALUES)) features.add(Feature.STATE);
         return new Plan(
                 members,

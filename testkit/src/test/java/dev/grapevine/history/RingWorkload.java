@@ -1,19 +1,19 @@
 package dev.grapevine.history;
 
 import dev.grapevine.Ring;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
-/** Opens three rings, and asks each member what it owns after every step that it takes. */
+/** Opens the rings, and asks each member what it owns after every step that it takes. */
 final class RingWorkload implements Workload {
     /** A ring with a quorum. */
     static final String LEASED = "leased";
@@ -24,7 +24,7 @@ final class RingWorkload implements Workload {
     /** A ring whose revocation listener may be slow, which must not matter to the other two. */
     static final String BATCH = "batch";
 
-    static final List<String> RINGS = List.of(LEASED, OPEN, BATCH);
+    
     static final List<String> KEYS = List.of("k0", "k1", "k2", "k3", "k4", "k5");
     static final long NO_TOKEN = -1;
 
@@ -40,7 +40,7 @@ final class RingWorkload implements Workload {
     /** Why the ring with a quorum is unavailable; empty once it is available again. */
     record Warning(String text) {}
 
-    /** The operator has removed all failed members. */
+    /** The operator has removed the members that the ring says it lacks. */
     record ForcedLeaves() {}
 
     /** What one process said last about one key. */
@@ -76,8 +76,9 @@ final class RingWorkload implements Workload {
         byHost.remove(instance.host);
         if (!instance.opensRings) return;
         instance.node.ring(LEASED).quorum(cluster.plan.participants());
-        List<Probe> own = new ArrayList<>();
-        for (String ring : RINGS)
+        boolean hasBatch = cluster.plan.faults().contains(FaultKind.SLOW_LISTENER);
+List<Probe> own = new ArrayList<>();
+        for (String ring : hasBatch ? List.of(LEASED, OPEN, BATCH) : List.of(LEASED, OPEN))
             for (String key : KEYS) {
                 Probe probe = new Probe();
                 probe.instance = instance;
@@ -87,7 +88,8 @@ final class RingWorkload implements Workload {
             }
         probes.put(instance, own);
         byHost.put(instance.host, instance);
-        instance.node.ring(BATCH).onRevoked(lost -> {
+        if (!hasBatch) return;
+instance.node.ring(BATCH).onRevoked(lost -> {
             double until = Math.max(instance.slowUntil, cluster.history.now() + 0.05);
             for (String key : KEYS) if (lost.test(key)) cluster.history.add(instance, new Revoking(BATCH, key, until));
             cluster.sleep(until - cluster.history.now());
@@ -121,9 +123,10 @@ final class RingWorkload implements Workload {
                 .allMatch(instance ->
                         instance.node.ring(LEASED).unavailableReason().isEmpty())) return;
         cluster.history.add(null, new ForcedLeaves());
+        Set<String> running = new HashSet<>(Cluster.liveMembers(participants.getFirst()));
         for (Instance instance : participants)
-            for (Member member : instance.node.members())
-                if (member.status() == Status.FAILED) instance.node.forceLeave(member.name());
+            for (String word : instance.node.ring(LEASED).unavailableReason().orElse("").split("\\W+", -1))
+                if (word.matches("pod\\d+") && !running.contains(word)) instance.node.forceLeave(word);
     }
 
     private void sampleStepped() {

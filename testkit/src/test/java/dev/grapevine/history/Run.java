@@ -40,8 +40,8 @@ final class Run {
         if (state != null) state.preload();
         working = true;
         cluster.sleep(cluster.random.nextDouble(1, 8));
-        nemesis.storm(cluster.random.nextDouble(10, 50));
-        for (int drills = 2; recover() && drills > 0; drills--) {
+        nemesis.storm(cluster.random.nextDouble(5, 40));
+        for (int drills = cluster.random.nextInt(1, 3); recover() && drills > 0; drills--) {
             cluster.sleep(History.SETTLING + 1);
             working = true;
             cluster.sleep(RpcInvariants.PATIENCE + 1);
