@@ -241,7 +241,11 @@ final class TcpTransport {
         TcpEndpoint sender = end.peer;
         if (end.closed || end.closing || !end.isOwnerUp()) {
             // Dropped, as by the lingering socket of a closed stream.
-            if (sender != null) sender.inFlightBytes -= chunk.bytes().length;
+            if (sender == null) return;
+            sender.inFlightBytes -= chunk.bytes().length;
+            // A running kernel answers a segment for a process that is gone with a reset (RFC 9293 §3.5.2).
+            if (!end.isOwnerUp() && end.host.state != Host.State.OFF)
+                schedule(sender.host, latency(end.host, sender.host), () -> fail(sender, CloseReason.RESET));
             return;
         }
         simulation.deliver(end.host, new Input.StreamBytes(end.id, ByteBuffer.wrap(chunk.bytes())));
