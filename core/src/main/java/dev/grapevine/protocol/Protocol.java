@@ -34,7 +34,7 @@ public interface Protocol<M extends Encodable, C> {
         /** A peer's digest differs from ours, because of this protocol or another one. */
         record DigestMismatch<M, C>(Address peer) implements Input<M, C> {}
 
-        /** The TCP stream to this peer failed, or its send buffer is full. Messages sent over it may be lost. */
+        /** The TCP stream to this peer has ended, or its send buffer is full. Messages sent over it may be lost. */
         record StreamFailed<M, C>(Address peer) implements Input<M, C> {}
 
         /**

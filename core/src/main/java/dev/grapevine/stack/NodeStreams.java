@@ -44,7 +44,7 @@ final class NodeStreams {
         /** Reports that a probe's stream connected or failed. */
         void onProbeStream(Membership.Input input);
 
-        /** Reports that the protocol stream to this peer failed and messages in flight are lost. */
+        /** Reports that the protocol stream to this peer has ended, so messages in flight may be lost. */
         void onStreamFailed(Address peer);
 
         /** Reports a malformed packet. */
@@ -71,7 +71,6 @@ final class NodeStreams {
         private boolean replied;
         private boolean closed;
         private boolean corrupt;
-        private boolean overflowed;
 
         Stream(long id, Address peer, StreamSession session, int probe, boolean isProtocolStream) {
             this.id = id;
@@ -127,10 +126,7 @@ final class NodeStreams {
     boolean send(Address peer, int type, Encodable message, long timeoutNanos) {
         Stream existing = protocolStreams.get(peer);
         Stream stream = existing == null ? new Stream(++lastId, peer, new StreamSession(envelope), -1, true) : existing;
-        if (stream.queuedBytes > maxQueuedBytes || existing == null && streams.size() >= MAX_STREAMS) {
-            stream.overflowed = true;
-            return false;
-        }
+        if (stream.queuedBytes > maxQueuedBytes || existing == null && streams.size() >= MAX_STREAMS) return false;
         stream.queuedBytes += message.sizeBytes();
         if (existing == null) {
             protocolStreams.put(peer, stream);
@@ -179,7 +175,6 @@ final class NodeStreams {
         Stream stream = streams.get(id);
         if (stream == null || !stream.isProtocolStream || !stream.queued.isEmpty()) return;
         stream.queuedBytes = 0;
-        stream.overflowed = false;
     }
 
     // ---- accepted ----
@@ -280,7 +275,8 @@ final class NodeStreams {
             receiver.onProbeStream(new Membership.Input.StreamFailed(stream.peer, stream.probeSequence, reason));
         if (!stream.isProtocolStream) return;
         protocolStreams.remove(stream.peer, stream);
-        if (stream.queuedBytes > 0 || stream.overflowed) receiver.onStreamFailed(stream.peer);
+        // Even with an empty queue: bytes that the kernel has taken may not have arrived.
+        receiver.onStreamFailed(stream.peer);
     }
 
     void tick() {

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two members whose RPC sessions disagree settle on new ones, instead of answering each reset with another. */
+/** The RPC session between two members recovers when they disagree about it, and when its connection breaks. */
 class RpcSessionTest {
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
@@ -46,6 +46,27 @@ class RpcSessionTest {
             cluster.node(2).rpc().request("node-0", "echo", "in the old session");
 
             assertSettles(cluster);
+        }
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void framesThatWereLostWithAConnectionAreSentAgain(long seed) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, seed)) {
+            cluster.deploy(node -> node.rpc().onRequest("echo", request -> request.respond(request.bytes())));
+            cluster.awaitJoined();
+            cluster.node(0).rpc().request("node-2", "echo", new byte[5000]).join(); // opens the connection
+            cluster.powerOff(2);
+            cluster.start(2);
+            cluster.runFor(Duration.ofSeconds(1));
+
+            byte[] echo = cluster.node(0)
+                    .rpc()
+                    .request("node-2", "echo", new byte[5000])
+                    .join()
+                    .bytes();
+
+            assertThat(echo).hasSize(5000);
         }
     }
 
