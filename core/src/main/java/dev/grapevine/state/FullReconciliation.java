@@ -84,7 +84,7 @@ final class FullReconciliation {
     private @Nullable StateKey firstUnindexedKey; // restored entries from this key on are not indexed yet
     private long nextIndexNanos; // when to index the next batch
     private final Reconciler reconciler;
-    private final LinkedHashMap<SessionKey, ResponderSession> responderSessions = new LinkedHashMap<>(); // oldest first
+    private final LinkedHashMap<SessionKey, ResponderSession> responderSessions = new LinkedHashMap<>(); // in turn
     private @Nullable InitiatorSession initiatorSession;
     private boolean isMerging; // true while merging the peer's entries
     private long notBeforeNanos = Long.MIN_VALUE;
@@ -293,6 +293,12 @@ final class FullReconciliation {
     void onMessage(Address from, Fetch fetch) {
         ResponderSession session = responderSessions.get(new SessionKey(from, fetch.exchange()));
         if (session == null || session.changed.size() > MAX_CHANGED_KEYS) return; // the peer retries later
+        // A node initiates one session at a time, so it has abandoned any other that it fetched from.
+        responderSessions
+                .entrySet()
+                .removeIf(other -> other.getKey().peer().equals(from)
+                        && other.getKey().exchange() != fetch.exchange()
+                        && other.getValue().completed != null);
         for (long origin : fetch.referenced()) session.referenced.add(origin);
         store.logs.archiveRetired(replica.nowNanos);
         Set<Long> referenced = session.referenced;
@@ -310,33 +316,40 @@ final class FullReconciliation {
         session.responsePending = true;
     }
 
-    /** Sends as much as the budget allows now. */
+    /** Sends as much as the budget allows now. Sessions take turns, so that none times out behind another. */
     private void respond() {
-        for (Map.Entry<SessionKey, ResponderSession> entry : responderSessions.entrySet()) {
-            Address peer = entry.getKey().peer();
-            int exchange = entry.getKey().exchange();
-            ResponderSession session = entry.getValue();
-            VersionVector completed = session.completed;
-            while (completed != null && session.responsePending) {
-                boolean isCatchUp = replica.catchUp.isReconciling(peer);
-                if (replica.deltas.hasPending(isCatchUp)
-                        || replica.budget(isCatchUp).available(replica.nowNanos) <= 0) {
-                    replica.scheduleServe(isCatchUp);
-                    break;
-                }
-                if (!session.queue.isEmpty()) {
-                    replica.send(peer, new Entries(exchange, nextBatch(session)), true, isCatchUp);
-                    continue;
-                }
-                session.responsePending = false;
-                VersionVector collected = store.logs.vector(session.referenced, log -> log.collected);
-                VersionVector ages = store.logs.ages(replica.nowNanos);
-                replica.send(
-                        peer,
-                        new Finished(exchange, session.sentCount, session.missingIds, completed, collected, ages),
-                        true);
+        for (boolean hasSent = !responderSessions.isEmpty(); hasSent; ) {
+            hasSent = false;
+            for (SessionKey key : List.copyOf(responderSessions.keySet())) {
+                ResponderSession session = responderSessions.get(key);
+                if (session == null || !respondOnce(key, session)) continue;
+                responderSessions.putLast(key, session);
+                hasSent = true;
             }
         }
+    }
+
+    /** Sends a session's next message. Returns false if there is none, or no budget for it. */
+    private boolean respondOnce(SessionKey key, ResponderSession session) {
+        VersionVector completed = session.completed;
+        if (completed == null || !session.responsePending) return false;
+        boolean isCatchUp = replica.catchUp.isReconciling(key.peer());
+        if (replica.deltas.hasPending(isCatchUp) || replica.budget(isCatchUp).available(replica.nowNanos) <= 0) {
+            replica.scheduleServe(isCatchUp);
+            return false;
+        }
+        if (!session.queue.isEmpty()) {
+            replica.send(key.peer(), new Entries(key.exchange(), nextBatch(session)), true, isCatchUp);
+            return true;
+        }
+        session.responsePending = false;
+        VersionVector collected = store.logs.vector(session.referenced, log -> log.collected);
+        VersionVector ages = store.logs.ages(replica.nowNanos);
+        replica.send(
+                key.peer(),
+                new Finished(key.exchange(), session.sentCount, session.missingIds, completed, collected, ages),
+                true);
+        return true;
     }
 
     private List<KeyedEntry> nextBatch(ResponderSession session) {
