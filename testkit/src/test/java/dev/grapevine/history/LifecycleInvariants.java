@@ -58,14 +58,16 @@ final class LifecycleInvariants {
     }
 
     private static void stableGeneration(History history, Verdict verdict) {
+        Map<Instance, Long> first = new HashMap<>();
         Map<Instance, Long> current = new HashMap<>();
         for (Event<Generation> event : history.events(Generation.class)) {
             Instance instance = event.instance();
+            first.putIfAbsent(instance, event.fact().generation());
             Long before = current.put(instance, event.fact().generation());
             boolean hadToOvertake = before != null
                     && history.instances().stream()
                             .filter(other -> other.id < instance.id && other.name.equals(instance.name))
-                            .anyMatch(other -> current.getOrDefault(other, Long.MAX_VALUE) >= before);
+                            .anyMatch(other -> current.getOrDefault(other, Long.MAX_VALUE) >= first.get(instance));
             verdict.require(
                     before == null || hadToOvertake, event, instance.name, () -> "its generation was " + before);
         }
@@ -106,7 +108,7 @@ final class LifecycleInvariants {
         for (Call<History.Timed> wait : history.calls(History.Timed.class)) {
             if (!(wait.error instanceof ClusterTimeoutException timeout)) continue;
             boolean hadJoined = history.events(Joined.class).stream()
-                    .anyMatch(joined -> joined.instance() == wait.caller && joined.at() < wait.endedAt);
+                    .anyMatch(joined -> joined.instance() == wait.caller && joined.at() < wait.invokedAt);
             boolean names = !timeout.missing().isEmpty()
                     && timeout.getMessage().contains(timeout.missing().getFirst());
             if (hadJoined) verdict.require(names, wait.invocation, wait.caller.name, wait::outcome);

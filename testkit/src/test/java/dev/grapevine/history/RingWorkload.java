@@ -24,7 +24,6 @@ final class RingWorkload implements Workload {
     /** A ring whose revocation listener may be slow, which must not matter to the other two. */
     static final String BATCH = "batch";
 
-    
     static final List<String> KEYS = List.of("k0", "k1", "k2", "k3", "k4", "k5");
     static final long NO_TOKEN = -1;
 
@@ -77,7 +76,7 @@ final class RingWorkload implements Workload {
         if (!instance.opensRings) return;
         instance.node.ring(LEASED).quorum(cluster.plan.participants());
         boolean hasBatch = cluster.plan.faults().contains(FaultKind.SLOW_LISTENER);
-List<Probe> own = new ArrayList<>();
+        List<Probe> own = new ArrayList<>();
         for (String ring : hasBatch ? List.of(LEASED, OPEN, BATCH) : List.of(LEASED, OPEN))
             for (String key : KEYS) {
                 Probe probe = new Probe();
@@ -89,7 +88,7 @@ List<Probe> own = new ArrayList<>();
         probes.put(instance, own);
         byHost.put(instance.host, instance);
         if (!hasBatch) return;
-instance.node.ring(BATCH).onRevoked(lost -> {
+        instance.node.ring(BATCH).onRevoked(lost -> {
             double until = Math.max(instance.slowUntil, cluster.history.now() + 0.05);
             for (String key : KEYS) if (lost.test(key)) cluster.history.add(instance, new Revoking(BATCH, key, until));
             cluster.sleep(until - cluster.history.now());
@@ -125,7 +124,8 @@ instance.node.ring(BATCH).onRevoked(lost -> {
         cluster.history.add(null, new ForcedLeaves());
         Set<String> running = new HashSet<>(Cluster.liveMembers(participants.getFirst()));
         for (Instance instance : participants)
-            for (String word : instance.node.ring(LEASED).unavailableReason().orElse("").split("\\W+", -1))
+            for (String word :
+                    instance.node.ring(LEASED).unavailableReason().orElse("").split("\\W+", -1))
                 if (word.matches("pod\\d+") && !running.contains(word)) instance.node.forceLeave(word);
     }
 
