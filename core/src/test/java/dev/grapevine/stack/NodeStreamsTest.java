@@ -130,7 +130,7 @@ class NodeStreamsTest {
     }
 
     @Test
-    void anIdleStreamIsClosedWithoutAReport() {
+    void anIdleStreamIsClosedAndReportedSinceItsLastBytesMayNotHaveArrived() {
         effectsAt(0, () -> send(1, true));
         effectsAt(0, () -> streams.onConnected(1));
         effectsAt(0, () -> streams.onDrained(1));
@@ -138,7 +138,7 @@ class NodeStreamsTest {
         assertThat(effectsAt(5 * SECOND, streams::tick)).containsExactly(new Effect.CloseStream(1));
         reports.clear();
         effectsAt(5 * SECOND, () -> streams.onClosed(1, CloseReason.LOCAL));
-        assertThat(reports).isEmpty();
+        assertThat(reports).containsExactly("broken " + PEER);
         assertThat(streams.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
