@@ -22,7 +22,7 @@ final class History {
     /** A fault, or a start or stop of a member, begins. */
     record Disturbance(String description) {}
 
-    /** Whether no fault is in effect and every member lists exactly the running members as live. */
+    /** Whether no fault is in effect, and every member is ready and lists exactly the running members as live. */
     record Calm(boolean calm) {}
 
     /** The process was paused or suspended from this time until the event. */

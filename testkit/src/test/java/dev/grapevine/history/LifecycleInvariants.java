@@ -7,7 +7,6 @@ import dev.grapevine.history.Cluster.Generation;
 import dev.grapevine.history.Cluster.InitialSync;
 import dev.grapevine.history.Cluster.Joined;
 import dev.grapevine.history.Cluster.Leave;
-import dev.grapevine.history.Cluster.Started;
 import dev.grapevine.history.History.Calm;
 import dev.grapevine.history.Nemesis.FaultsEnded;
 import dev.grapevine.history.StateWorkload.Append;
@@ -44,7 +43,7 @@ final class LifecycleInvariants {
             for (Event<Calm> change : history.events(Calm.class))
                 if (change.at() <= healed.at()) calm = change.fact().calm();
                 else calm |= change.fact().calm() && change.at() <= healed.at() + Run.RECOVERY;
-            verdict.require(calm, healed, "DeclaredFailed", () -> "the member lists are still wrong");
+            verdict.require(calm, healed, "DeclaredFailed", () -> "a member is not ready, or its member list is wrong");
         }
     }
 
@@ -82,14 +81,9 @@ final class LifecycleInvariants {
     private static void newcomersBecomeReady(History history, Verdict verdict) {
         for (Call<InitialSync> sync : history.calls(InitialSync.class)) {
             double end = Math.min(sync.endedAt, sync.invokedAt + sync.operation.timeout());
-            if (history.isHealthy(sync.invokedAt, end)
-                    || history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
+            if ( history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
                 verdict.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
         }
-        for (Event<Started> start : history.events(Started.class))
-            if (start.instance().isRunning() && history.isHealthy(history.end() - Cluster.SYNC_TIMEOUT, history.end()))
-                verdict.require(
-                        start.instance().isReady(), start, start.instance().name, () -> "it never became ready");
     }
 
     private static void waitsEnd(History history, Verdict verdict) {

@@ -45,6 +45,8 @@ final class Nemesis {
     private final Map<Integer, Double> clockSetBackAt = new HashMap<>();
     private final Set<Instance> doomed = new HashSet<>();
     private boolean deploying;
+private int outages;
+private double outageSince;
 
     Nemesis(Cluster cluster, Consumer<Instance> onFreezeOrResume) {
         this.cluster = cluster;
@@ -145,7 +147,12 @@ final class Nemesis {
 
     private void block(Partition partition, Partition.Scope scope, String description, double seconds) {
         cluster.network().partition(partition, scope);
-        lasting(null, description, seconds, () -> cluster.network().heal(partition));
+        if (outages++ == 0) outageSince = history.now();
+        lasting(null, description, seconds, () -> {
+            cluster.network().heal(partition);
+            // TCP doubles its retransmission timeout, so a connection may stay silent for as long again.
+            if (--outages == 0) cluster.after(Math.max(0, history.now() - outageSince - History.SETTLING), cluster.hold());
+        });
     }
 
     /** Splits the cluster, except for one member that reaches both sides. */
