@@ -29,7 +29,7 @@ public final class WriteResult {
      * member counts only once it also has all of this node's earlier writes of the same kind (shared collections, or node
      * state), including large values.
      *
-     * <p>It does not complete while half of the members or more have failed and no others have taken their places,
+     * <p>It does not complete while half of the members or more have failed together (within 20 s of each other) and no others have taken their places,
      * because this node may then be in a minority partition.
      *
      * @param timeout after which the future fails with a {@link ClusterTimeoutException}; the write keeps replicating

@@ -22,7 +22,8 @@ import java.util.SortedMap;
  * as usual; this one only polls a few members for how much of it they hold.
  *
  * <p>Data is safe once a member that is not leaving holds it. That member adopts it: if it leaves soon afterwards, it
- * drains that data too, so a series of leaves loses nothing.
+ * drains that data too, so a series of leaves loses nothing. Data that has spread needs no
+ * drain, unless only newcomers stay: then the node waits until one of them is in sync.
  */
 public final class Drain implements Protocol<DrainMessage, Drain.Start> {
     /** Starts the drain, after which the node rejects writes. Completes with a {@link Result}. */
@@ -65,9 +66,11 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final SortedMap<Integer, Drainable> protocols;
+    private final InitialSync sync;
     private final LinkedHashMap<Source, Long> adoptedUntilNanos = new LinkedHashMap<>();
     private final Map<Address, Peer> peers = new LinkedHashMap<>();
     private boolean hasStarted;
+    private boolean holdsSyncedData; // at the start of the drain
     private long command;
     private long startNanos;
     private long deadlineNanos = NEVER;
@@ -75,7 +78,8 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
     private long safeSinceNanos = NEVER;
 
     /** @param protocols by their number on the wire */
-    Drain(SortedMap<Integer, Drainable> protocols) {
+    Drain(SortedMap<Integer, Drainable> protocols, InitialSync sync) {
+        this.sync = sync;
         this.protocols = protocols;
     }
 
@@ -95,6 +99,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
             case Input.CommandReceived(long id, Start(long timeoutNanos)) -> {
                 if (deadlineNanos != NEVER) throw new IllegalArgumentException("the node is already leaving");
                 hasStarted = true;
+                holdsSyncedData = sync.hasDataToVouchFor();
                 command = id;
                 startNanos = now;
                 nextPollNanos = now;
@@ -142,7 +147,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
             if (upTo >= range.first())
                 held.add(new Item(item.protocol(), new SequenceRange(range.source(), range.first(), upTo), 0));
         }
-        return new DrainMessage(hasStarted ? Kind.LEAVING : Kind.STAYING, held);
+        return new DrainMessage(hasStarted ? Kind.LEAVING : sync.isInSync() ? Kind.STAYING : Kind.SYNCING, held);
     }
 
     // ---- the leaving node
@@ -172,7 +177,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
             for (Address address : context.freshSnapshot().livePeers()) peers.putIfAbsent(address, new Peer());
         DrainMessage request = new DrainMessage(Kind.REQUEST, items);
         peers.forEach((address, peer) -> {
-            if (!peer.holdsAll(items)) send(address, request, context, effects);
+            if (!peer.holdsAll(items) || lacksSuccessor()) send(address, request, context, effects);
         });
     }
 
@@ -197,8 +202,13 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
     private long safeUpTo(Item item) {
         long upTo = item.range().first() - 1;
         for (Peer peer : peers.values())
-            if (peer.lastMessage == Kind.STAYING) upTo = Math.max(upTo, peer.heldUpTo(item));
+            if (peer.lastMessage == Kind.STAYING || peer.lastMessage == Kind.SYNCING) upTo = Math.max(upTo, peer.heldUpTo(item));
         return upTo;
+    }
+
+    /** Returns whether no member is known to stay that has the data of the initial sync. */
+    private boolean lacksSuccessor() {
+        return holdsSyncedData && count(Kind.STAYING) == 0;
     }
 
     private boolean hasQueuedWrites() {
@@ -209,8 +219,12 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
         long now = context.nowNanos();
         if (now >= deadlineNanos) return true;
         if (hasQueuedWrites()) return false;
-        if (items.isEmpty()) return true;
         int livePeers = context.liveMembers() - 1;
+        if (lacksSuccessor()) {
+            boolean mayRespond = livePeers > count(Kind.LEAVING) && now - startNanos < MIN_LINGER_NANOS;
+            if (count(Kind.SYNCING) > 0 || mayRespond) return false;
+        }
+        if (items.isEmpty()) return true;
         if (livePeers == 0) return !context.isJoining();
         long holders =
                 peers.values().stream().filter(peer -> peer.holdsAll(items)).count();
@@ -236,6 +250,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
                 unconfirmed.add(protocol.describe(new SequenceRange(range.source(), upTo + 1, range.last())));
         }
         if (hasQueuedWrites()) unconfirmed.add("writes that were still queued");
+        if (lacksSuccessor() && count(Kind.SYNCING) > 0) unconfirmed.add("data that the new members have not fetched yet");
         List<String> missing = new ArrayList<>();
         if (!unconfirmed.isEmpty()) {
             for (Member member : context.freshSnapshot().members()) {

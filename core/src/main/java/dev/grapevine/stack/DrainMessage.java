@@ -18,7 +18,9 @@ record DrainMessage(Kind kind, List<Item> items) implements Encodable {
     enum Kind {
         REQUEST,
         STAYING,
-        LEAVING
+        LEAVING,
+        /** Staying, but its initial sync is not complete. */
+        SYNCING
     }
 
     /**

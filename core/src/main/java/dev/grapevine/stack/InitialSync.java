@@ -110,6 +110,16 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         check(context, effects);
     }
 
+    /** Returns whether this node has completed its sync. */
+    boolean isInSync() {
+        return isInSync;
+    }
+
+    /** Returns whether newcomers depend on members like this one: it is in sync and has data. */
+    boolean hasDataToVouchFor() {
+        return isInSync && !localRanges.get().isEmpty();
+    }
+
     /** Starts the sync again because a node that was alone got seeds: it is a newcomer to their cluster. */
     void onSeedsAdded(ProtocolContext context) {
         if (!isInSync || !context.isJoining()) return;
@@ -144,6 +154,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
 
     private void onResponse(Address from, Response response, ProtocolContext context) {
         if (waits.isEmpty()) return;
+        // A response can arrive after the news that its sender has left, and its data will then never come.
+        if (response.isInSync() && response.inSync().stream().anyMatch(sender -> hasEnded(sender, context))) return;
         for (Identity identity : response.inSync())
             if (!isInSync && inSyncMembers.size() < SyncMessage.MAX_IN_SYNC && !hasEnded(identity, context))
                 inSyncMembers.add(identity);

@@ -212,7 +212,7 @@ final class ProtocolDispatcher {
                 new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null));
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
         SortedMap<Integer, Drainable> drainables = new TreeMap<>();
-        drain = new Drain(drainables);
+        drain = new Drain(drainables, initialSync);
         samplingRandom = random.split();
         rings = new Runner<>(
                 "ring",

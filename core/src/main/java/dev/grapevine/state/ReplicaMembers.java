@@ -15,12 +15,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The member list as replicated state sees it, and which origins belong to running processes. */
 final class ReplicaMembers {
+    private static final long SETTLE_NANOS = 20_000_000_000L;
+
     private final TreeMap<String, Member> byName = new TreeMap<>();
     private final Set<Origin> writers = new LinkedHashSet<>(); // shared origins of the members' current processes
     private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
     private boolean allLive = true;
     private int size; // the members that count for a quorum; 0 until it is needed
     private int peakLive; // the most members that were live at once, less those that have left since
+    private int lastLive;
+    private long lastLiveSinceNanos;
 
     boolean isCurrent(MemberSnapshot latest) {
         return latest == snapshot;
@@ -53,7 +57,13 @@ final class ReplicaMembers {
     }
 
     /** Tracks the number of live members. Unlike {@link #update}, this sees every input. */
-    void onLiveCount(int live, boolean oneHasLeft) {
+    void onLiveCount(int live, boolean oneHasLeft, long nowNanos) {
+        if (live != lastLive) {
+            // A majority that has lasted is the cluster's new size: a partition takes its members all at once.
+            if (nowNanos - lastLiveSinceNanos >= SETTLE_NANOS && lastLive > peakLive / 2) peakLive = lastLive;
+            lastLive = live;
+            lastLiveSinceNanos = nowNanos;
+        }
         peakLive = Math.max(live, oneHasLeft ? peakLive - 1 : peakLive);
     }
 

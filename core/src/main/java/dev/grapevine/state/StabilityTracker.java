@@ -417,6 +417,9 @@ final class StabilityTracker {
         LiveView updated = new LiveView(members, replica.nodeStateOrigin.node());
         if (updated.hash() == before.hash()) return;
         view = updated;
+        BitSet everyone = new BitSet();
+        everyone.set(0, before.size());
+        if (!updated.isFull(updated.remap(before, everyone))) trackWritesForArrivals();
         // Their owners repeat them for the new view.
         watches.values().removeIf(watch -> !watch.isLocal() || watch.agreement != 0);
         for (Watch watch : watches.values()) {
@@ -429,6 +432,16 @@ final class StabilityTracker {
         if (!watches.isEmpty() || !waits.isEmpty()) scheduleGossip();
         for (Watch watch : watches.values()) if (view.isFull(watch.acks)) collect(watch);
         completeWaits();
+    }
+
+    /** A member that has just arrived is not known to have the writes that all earlier ones confirmed. */
+    private void trackWritesForArrivals() {
+        for (Origin origin : origins) {
+            long version = store.visibleVersion(origin);
+            if (version > 0 && unreplicated.stream().noneMatch(write -> write.origin().equals(origin)))
+                unreplicated.addLast(new UnreplicatedWrite(origin, version, replica.nowNanos));
+        }
+        if (isTracking()) scheduleGossip();
     }
 
     // ---- results ----

@@ -169,7 +169,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         clock.wallClock(context.epochMillis());
         isJoining = context.isJoining();
         isColdStart = isJoining && context.isColdStart();
-        members.onLiveCount(context.liveMembers(), isGracefulLeave(input));
+        members.onLiveCount(context.liveMembers(), isGracefulLeave(input), nowNanos);
         int first = effects.size();
         flow.onTimeElapsed(nowNanos, deltas.hasSpareBytes());
         refreshMembers(input, context);

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit;
 
+import dev.grapevine.ClusterTimeoutException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -50,6 +51,34 @@ class DrainTest {
 
             assertThat(writer.leave().join().unconfirmed()).isEmpty();
             assertThat(heard[0] + other.state().lwwMap("m").keys().size()).isEqualTo(count);
+        }
+    }
+
+    @ParameterizedTest(name = "drainTimeout {0} s")
+    @CsvSource({"20, true", "1, false"})
+    void theLastMemberInSyncWaitsForANewcomerOrReportsIt(int timeoutSeconds, boolean isDrained) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
+            cluster.settings(i -> Grapevine.builder("node-" + i).drainTimeout(Duration.ofSeconds(timeoutSeconds)));
+            for (int i = 0; i < 5; i++) {
+                byte[] value = new byte[1 << 20];
+                cluster.random().nextBytes(value);
+                cluster.node(0).state().lwwMap("m").put("k" + i, value);
+            }
+            cluster.runFor(Duration.ofSeconds(20));
+            cluster.crash(0);
+            cluster.runFor(Duration.ofSeconds(20));
+            Grapevine newcomer = cluster.add();
+            cluster.runFor(Duration.ofSeconds(1));
+
+            assertThat(cluster.node(1).leave().join().isDrained()).isEqualTo(isDrained);
+
+            assertThat(newcomer.state().lwwMap("m").keys().size() == 5).isEqualTo(isDrained);
+            newcomer.initialSync()
+                    .exceptionally(error -> {
+                        assertThat(((ClusterTimeoutException) error.getCause()).missing()).isNotEmpty();
+                        return null;
+                    })
+                    .join();
         }
     }
 

@@ -41,6 +41,7 @@ class GrapevineAutoConfiguration {
         if (properties.allowPlaintext()) builder.allowPlaintext();
         if (properties.dataDirectory() != null) builder.dataDirectory(properties.dataDirectory());
         if (properties.reapFailedAfter() != null) builder.reapFailedAfter(properties.reapFailedAfter());
+        if (properties.coldStartTimeout() != null) builder.coldStartTimeout(properties.coldStartTimeout());
         if (properties.drainTimeout() != null) builder.drainTimeout(properties.drainTimeout());
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         return builder.start();

@@ -29,6 +29,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param reapFailedAfter how long a failed member stays in the member list; defaults to three days
  * @param initialSyncTimeout how long readiness waits for the initial sync before it logs what is missing; it then
  *     keeps waiting
+ * @param coldStartTimeout how long seeds may stay silent before the node assumes that it is the first; defaults to 20 seconds
  * @param drainTimeout how long shutdown waits for other members to confirm acknowledged writes; defaults to 20 seconds
  * @param joinInTests whether the node uses its seeds and bind address in Spring Boot tests too
  */
@@ -48,5 +49,6 @@ public record GrapevineProperties(
         @DefaultValue Map<String, String> tags,
         @Nullable Duration reapFailedAfter,
         @DefaultValue("30s") Duration initialSyncTimeout,
+        @Nullable Duration coldStartTimeout,
         @Nullable Duration drainTimeout,
         boolean joinInTests) {}
