@@ -182,7 +182,7 @@ public final class Ring {
 
     /**
      * Returns a warning about the ring's settings; empty if there is none. It reports members with a different {@link
-     * #quorum}, invalid weights, and, without a quorum, failed members that may still own keys. The node logs a warning
+     * #quorum}, invalid weights, a ring without owners and, without a quorum, failed members that may still own keys and live ones that hold up a hand-off. The node logs a warning
      * that lasts.
      */
     public Optional<String> configWarning() {

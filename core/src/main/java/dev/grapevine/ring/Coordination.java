@@ -45,6 +45,11 @@ sealed interface Coordination permits LeaseCoordination, PeerCoordination {
 
     boolean isStable();
 
+    /** Returns what holds up a hand-off; empty if nothing does. */
+    default String warning() {
+        return "";
+    }
+
     /** Returns why this node cannot own keys now; empty if it can. */
     String unavailableReason();
 }

@@ -3,6 +3,7 @@ package dev.grapevine.ring;
 /** The slots that this node holds in one ring, and whether the application has let go of those it held before. */
 final class Holdings {
     private Assignment owned = Assignment.NONE;
+    private Slots releasing = Slots.NONE;
     private long revocation;
     private long released;
 
@@ -22,7 +23,9 @@ final class Holdings {
     /** Holds exactly these slots from now on; new ones get {@code token}, which is 0 without a quorum. */
     void set(Slots next, long token) {
         if (next.isEmpty() && slots().isEmpty() || next.equals(slots())) return;
-        if (!slots().minus(next).isEmpty()) revocation++;
+        Slots lost = slots().minus(next);
+        if (!lost.isEmpty()) revocation++;
+        releasing = releasing.union(lost);
         owned = owned.changeTo(next, token);
     }
 
@@ -32,6 +35,12 @@ final class Holdings {
 
     void onReleased(long revocation) {
         released = Math.clamp(revocation, released, this.revocation);
+        if (isReleased()) releasing = Slots.NONE;
+    }
+
+    /** Returns the revoked slots that the application may still be working on. */
+    Slots releasing() {
+        return releasing;
     }
 
     /** Returns whether the application has confirmed every revocation. */

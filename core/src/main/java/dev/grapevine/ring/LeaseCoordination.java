@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.ring.RingMessage.Releasing;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.ring.Configuration.Entry;
@@ -128,6 +129,7 @@ final class LeaseCoordination implements Coordination {
                 fetchIfNewer(reply.epoch(), from, context);
                 recovery.onReply(reply, context);
             }
+            case Releasing releasing -> holder.onReleasing(releasing);
             case Departed departed -> recovery.onDeparted(departed);
             case Claim claim -> {} // from a member without a quorum, which stands aside when it sees this one
             case Grant grant -> {}
@@ -261,6 +263,7 @@ final class LeaseCoordination implements Coordination {
         Report report = holder.report(goal, givesUpVote, context);
         boolean isNew = now >= renewNanos || !report.equals(sentReport) && holder.asksForChange(report);
         if (!isNew && now < retryNanos) return;
+        if (now >= renewNanos) holder.sendReleasing(context);
         if (isNew) {
             sentReport = report;
             renewedNanos = now;

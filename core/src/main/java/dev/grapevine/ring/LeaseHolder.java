@@ -1,5 +1,9 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.ring.RingMessage.Releasing;
+import dev.grapevine.ring.Handoff.Progress;
+import java.util.HashMap;
+import java.util.Map;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Coordination.Goal;
 import dev.grapevine.ring.OwnerTable.Participant;
@@ -15,6 +19,7 @@ final class LeaseHolder {
 
     private final Holdings holdings;
     private final Lease lease;
+    private final Map<Long, Slots> releasing = new HashMap<>(); // by process
     private Configuration configuration = Configuration.NONE;
     private @Nullable Entry entry;
     private OwnerTable table = OwnerTable.EMPTY;
@@ -44,6 +49,9 @@ final class LeaseHolder {
             isResigning = false;
             grantedUntilNanos = context.nowNanos() + Lease.DURATION_NANOS;
         }
+        // What others have said about this node's slots holds until it claims more.
+        if (entry == null || before == null || entry.since() != before.since()) releasing.clear();
+        releasing.keySet().removeIf(other -> next.entry(other) == null);
         configuration = next;
         weight = entry == null ? Coordination.ABSENT : entry.weight();
         lastSince = next.lastSince();
@@ -105,9 +113,21 @@ final class LeaseHolder {
         Slots missing = mine.minus(holdings.slots());
         if (missing.isEmpty()) return mine;
         List<Entry> owners = owners();
-        long[] since = owners.stream().mapToLong(Entry::since).toArray();
-        long[] released = owners.stream().mapToLong(Entry::released).toArray();
-        return mine.minus(missing).union(Handoff.available(missing, table, owners.indexOf(entry), since, released));
+        List<Progress> progress = owners.stream().map(other -> new Progress(other.since(), other.released(), releasing.get(other.id()))).toList();
+        return mine.minus(missing).union(Handoff.available(missing, table, owners.indexOf(entry), progress));
+    }
+
+    /** Tells the members that wait for this node's listeners which slots they need not wait for. */
+    void sendReleasing(RingContext context) {
+        if (entry == null || holdings.isReleased()) return;
+        for (Entry other : configuration.entries())
+            if (other.since() > entry.released() && other.id() != entry.id())
+                context.send(other.name(), new Releasing(configuration.epoch(), entry.id(), holdings.releasing()));
+    }
+
+    void onReleasing(Releasing message) {
+        if (entry == null || message.epoch() != configuration.epoch() || configuration.entry(message.process()) == null) return;
+        needsUpdate |= !message.slots().equals(releasing.put(message.process(), message.slots()));
     }
 
     /**

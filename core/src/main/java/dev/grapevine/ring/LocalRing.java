@@ -93,6 +93,8 @@ final class LocalRing {
             members = new RingMembers(
                     context.ringId(), context.node().freshSnapshot().members());
             warning = members.warning(settings.expected());
+            if (warning.isEmpty() && goal.weight() <= 0 && members.live().stream().allMatch(member -> member.ring().weight() == 0))
+                warning = "has no owners: no live member has its tag and a weight above 0";
         }
         coordination.advance(goal, members, context);
         publish(events);
@@ -106,9 +108,9 @@ final class LocalRing {
                 holdings.owned(),
                 holdings.revocation(),
                 coordination.isStable(),
-                coordination.unavailableReason(),
-                warning);
-        Deadline until = coordination.validUntil();
+                hasLeft() ? "this node has left" : coordination.unavailableReason(),
+                warning.isEmpty() ? coordination.warning() : warning);
+        Deadline until = hasLeft() ? Deadline.PAST : coordination.validUntil();
         // Other threads read between the two events, so a renewal must never seem to cover slots that were revoked.
         boolean isRevocation = published != null && published.revocation() != state.revocation();
         if (isRevocation) events.accept(state);

@@ -1,5 +1,7 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.ring.Handoff.Progress;
+import java.util.ArrayList;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.ring.OwnerTable.Participant;
@@ -38,7 +40,7 @@ final class PeerCoordination implements Coordination {
     private static final long ACQUIRE_INTERVAL_NANOS = 50 * MS; // batches the grants of a large ring
 
     /** A grant from this process of a member. */
-    private record Granted(long generation, boolean isEstablished) {}
+    private record Granted(long generation, boolean isEstablished, Slots releasing) {}
 
     private final Holdings holdings;
     private final Map<String, Claim> claims = new TreeMap<>(); // of others, not granted yet
@@ -51,6 +53,7 @@ final class PeerCoordination implements Coordination {
     private long claimId;
     private long settledNanos;
     private long claimSentNanos;
+    private List<String> awaited = List.of(); // as of then
     private int backoff; // multiplies the retry interval; 0 before the first attempt
     private boolean needsUpdate;
     private long acquireNanos = Long.MAX_VALUE;
@@ -64,11 +67,16 @@ final class PeerCoordination implements Coordination {
 
     @Override
     public void onMessage(Address from, RingMessage.Body message, RingContext context) {
-        if (message instanceof Claim claim && context.node().member(claim.member()) != null)
-            claims.put(claim.member(), claim);
+        if (message instanceof Claim claim && context.node().member(claim.member()) != null) {
+            boolean isRetry = claims.put(claim.member(), claim) != null;
+            if (isRetry && !holdings.isReleased()) tryGrant(claim, context); // in part, since a listener is slow
+        }
         if (message instanceof Grant grant && grant.claimId() == claimId && !isEstablished) {
             if (context.node().member(grant.member()) == null) return;
-            grants.put(grant.member(), new Granted(grant.generation(), grant.isEstablished()));
+            Granted before = grants.get(grant.member());
+            // A partial grant goes over TCP, and may be overtaken by the full one.
+            if (before != null && before.generation() == grant.generation() && before.releasing().isEmpty()) return;
+            grants.put(grant.member(), new Granted(grant.generation(), grant.isEstablished(), grant.releasing()));
             if (grant.isEstablished()) settledNanos = 0; // it vouches for the member list
             long delay = grants.size() + 1 >= members.live().size() ? 0 : ACQUIRE_INTERVAL_NANOS;
             acquireNanos = Math.min(acquireNanos, context.nowNanos() + delay);
@@ -145,7 +153,7 @@ final class PeerCoordination implements Coordination {
     private boolean hasGranted(Live peer, RingContext context) {
         Granted granted = grants.get(peer.name());
         return peer.name().equals(context.selfName())
-                || granted != null && granted.generation() == peer.member().generation();
+                || granted != null && granted.generation() == peer.member().generation() && granted.releasing().isEmpty();
     }
 
     /**
@@ -153,18 +161,14 @@ final class PeerCoordination implements Coordination {
      * one outranks it in, so those count as having entered first.
      */
     private Slots granted(Slots missing, RingContext context) {
-        List<Participant> participants = table.participants();
-        long[] since = new long[participants.size()];
-        long[] released = new long[participants.size()];
+        List<Progress> progress = new ArrayList<>();
         int self = -1;
-        for (int i = 0; i < since.length; i++) {
-            String name = participants.get(i).name();
-            Granted granted = grants.get(name);
-            if (name.equals(context.selfName())) self = i;
-            since[i] = granted != null && granted.isEstablished() ? 0 : 1;
-            released[i] = granted == null ? 0 : 1;
+        for (Participant participant : table.participants()) {
+            if (participant.name().equals(context.selfName())) self = progress.size();
+            Granted granted = grants.get(participant.name());
+            progress.add(granted == null ? new Progress(1, 0, null) : new Progress(granted.isEstablished() ? 0 : 1, 0, granted.releasing()));
         }
-        return Handoff.available(missing, table, self, since, released);
+        return Handoff.available(missing, table, self, progress);
     }
 
     /** Returns whether the claim is settled, by a grant or because its sender is gone. */
@@ -174,7 +178,7 @@ final class PeerCoordination implements Coordination {
         // With an older record of the claimant, a lower weight that it announced earlier could still be on its way.
         if (claim.membersHash() != members.hash() || claimant.incarnation() < claim.incarnation()) return false;
         Member self = context.node().self();
-        context.send(claimant.address(), new Grant(self.name(), self.generation(), claim.id(), isEstablished));
+        context.send(claimant.address(), new Grant(self.name(), self.generation(), claim.id(), isEstablished, holdings.releasing()));
         return true;
     }
 
@@ -188,8 +192,8 @@ final class PeerCoordination implements Coordination {
         if (!isAnnounced(context)) return;
         backoff = Math.clamp(2L * backoff, 1, MAX_BACKOFF);
         Claim claim = new Claim(context.selfName(), context.node().self().incarnation(), claimId, members.hash());
-        for (Live peer : members.live())
-            if (!hasGranted(peer, context)) context.send(peer.member().address(), claim);
+        awaited = members.live().stream().filter(peer -> !hasGranted(peer, context)).map(Live::name).toList();
+        for (String peer : awaited) context.send(peer, claim);
     }
 
     @Override
@@ -221,6 +225,11 @@ final class PeerCoordination implements Coordination {
     @Override
     public boolean isStable() {
         return (isEstablished || weight == ABSENT) && holdings.isReleased();
+    }
+
+    @Override
+    public String warning() {
+        return backoff < MAX_BACKOFF || isEstablished || awaited.isEmpty() ? "" : "has keys without an owner until these members release them to this node: " + RingMembers.list(awaited);
     }
 
     @Override

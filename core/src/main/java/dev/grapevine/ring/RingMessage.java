@@ -13,7 +13,7 @@ import java.util.List;
 public record RingMessage(long ring, RingMessage.Body body) implements Encodable {
     private static final List<Body> PROTOTYPES = List.of(
             new Claim("-", 0, 0, 0),
-            new Grant("-", 0, 0, false),
+            new Grant("-", 0, 0, false, Slots.NONE),
             new Renew(0, 0, 0, Report.PROTOTYPE),
             new Renewal(0, 0, 0, false),
             new Prepare(0, 0),
@@ -25,7 +25,8 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
             new Fetch(),
             new Poll(0, 0, 0),
             new PollReply(0, Process.PROTOTYPE, 0, 1, 0, 0, 0),
-            new Departed(List.of()));
+            new Departed(List.of()),
+            new Releasing(0, 0, Slots.NONE));
 
     /** The fields of a message. */
     public sealed interface Body extends Encodable {
@@ -70,11 +71,11 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
         }
     }
 
-    /** Confirms a {@link Claim}. An established sender has had its own claim granted by all. */
-    record Grant(String member, long generation, long claimId, boolean isEstablished) implements Body {
+    /** Confirms a {@link Claim}, except for the slots that the sender is still {@code releasing}. An established sender has had its own claim granted by all. */
+    record Grant(String member, long generation, long claimId, boolean isEstablished, Slots releasing) implements Body {
         @Override
         public Grant visitFields(Fields f) {
-            return new Grant(name(member, f), f.varint(generation), f.i64(claimId), f.flag(isEstablished));
+            return new Grant(name(member, f), f.varint(generation), f.i64(claimId), f.flag(isEstablished), releasing.visitFields(f));
         }
     }
 
@@ -115,6 +116,14 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
         @Override
         public Renewal visitFields(Fields f) {
             return new Renewal(counter(epoch, f), f.i64(process), f.i32(round), f.flag(isGranted));
+        }
+    }
+
+    /** A member that is slow to release tells newer ones which slots it is still busy with, as of this epoch. */
+    record Releasing(long epoch, long process, Slots slots) implements Body {
+        @Override
+        public Releasing visitFields(Fields f) {
+            return new Releasing(counter(epoch, f), f.i64(process), slots.visitFields(f));
         }
     }
 

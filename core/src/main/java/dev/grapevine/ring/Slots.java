@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.wire.Fields;
 import dev.grapevine.core.Recordable;
 import dev.grapevine.wire.Hash;
 import java.util.Arrays;
@@ -81,6 +82,16 @@ public final class Slots implements Recordable {
             for (long bits = words[i]; bits != 0; bits &= bits - 1)
                 if (keep.test(i << 6 | Long.numberOfTrailingZeros(bits))) result[i] |= Long.lowestOneBit(bits);
         return new Slots(result);
+    }
+
+    /** Visits the bitmap, which is left out for the empty set. */
+    Slots visitFields(Fields f) {
+        long[] visited = f.longs(isEmpty() ? new long[0] : words, WORDS);
+        if (visited.length == 0) return NONE;
+        f.check(visited.length == WORDS);
+        Slots slots = new Slots(visited);
+        f.check(!slots.isEmpty());
+        return slots;
     }
 
     @Override

@@ -138,7 +138,8 @@ final class ProtocolDispatcher {
 
         void refresh() {
             hadInput = false;
-            nextDeadlineNanos = protocol.nextDeadlineNanos();
+            // Never in the past: the driver would take a tick that seems late for a pause of the process.
+            nextDeadlineNanos = Math.max(nowNanos, protocol.nextDeadlineNanos());
             // Multiplying by the number keeps equal digests of two protocols from cancelling out in the XOR.
             digest = protocol.digest(nowNanos) * (0x9E37_79B1 + 2 * number);
         }

@@ -1,5 +1,9 @@
 package dev.grapevine.testkit;
 
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Simulation;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -280,6 +284,43 @@ class RingTest {
         cluster.resume(3);
         cluster.runFor(TIMEOUT);
         assertThat(cluster.nodes()).allMatch(node -> ring(node).isStable());
+    }
+
+    @ParameterizedTest(name = "quorum {0}")
+    @ValueSource(ints = {0, 4})
+    void aSlowListenerDelaysNoKeyOfACrashedMember(int quorum) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(4, 1)) {
+            cluster.deploy(node -> quorum == 0 ? ring(node) : ring(node).quorum(quorum));
+            cluster.runFor(Duration.ofSeconds(6));
+            Ring slow = ring(cluster.node(0));
+            List<String> itsOwn = KEYS.stream().filter(slow::owns).toList();
+            slow.onRevoked(lost -> cluster.runFor(Duration.ofMinutes(5)));
+            cluster.add();
+            cluster.runFor(Duration.ofSeconds(2));
+            cluster.crash(1);
+            cluster.runFor(Duration.ofSeconds(6));
+            assertThat(KEYS).filteredOn(key -> ownersOf(cluster, key).isEmpty()).isNotEmpty().isSubsetOf(itsOwn);
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aHandOffThatIsHeldUpIsReported(SimulatedCluster cluster) {
+        openAll(cluster);
+        ring(cluster.node(1)).onRevoked(lost -> cluster.runFor(Duration.ofMinutes(5)));
+        Ring joiner = ring(cluster.add());
+        cluster.runFor(Duration.ofSeconds(5));
+        assertThat(joiner.configWarning()).contains("ring jobs has keys without an owner until these members release them to this node: node-1");
+    }
+
+    /** On sockets, a tick that seems late is taken for a pause, which slows the failure detector down. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aRingSetsNoDeadlineInThePast(SimulatedCluster cluster) {
+        cluster.deploy(node -> List.of(node.ring("available"), node.ring("exclusive").quorum(3)));
+        cluster.runFor(Duration.ofSeconds(10));
+        cluster.crash(2);
+        Simulation simulation = cluster.simulation();
+        Host host = simulation.hosts().getFirst();
+        cluster.always("no deadline has passed", TIMEOUT, () -> host.machine().nextDeadlineNanos() >= simulation.machineNanos(host));
     }
 
     @GrapevineTest(nodes = 4, seeds = 8)
