@@ -1,6 +1,5 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.ring.RingMessage.Releasing;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.ring.Configuration.Entry;
@@ -18,6 +17,7 @@ import dev.grapevine.ring.RingMessage.PollReply;
 import dev.grapevine.ring.RingMessage.Prepare;
 import dev.grapevine.ring.RingMessage.Promise;
 import dev.grapevine.ring.RingMessage.Rejected;
+import dev.grapevine.ring.RingMessage.Releasing;
 import dev.grapevine.ring.RingMessage.Renew;
 import dev.grapevine.ring.RingMessage.Renewal;
 import dev.grapevine.ring.RingMessage.Report;

@@ -1,15 +1,15 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.ring.RingMessage.Releasing;
-import dev.grapevine.ring.Handoff.Progress;
-import java.util.HashMap;
-import java.util.Map;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Coordination.Goal;
+import dev.grapevine.ring.Handoff.Progress;
 import dev.grapevine.ring.OwnerTable.Participant;
+import dev.grapevine.ring.RingMessage.Releasing;
 import dev.grapevine.ring.RingMessage.Report;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Derives this node's slots from the configuration and its lease, and reports what its entry should become. */
@@ -113,7 +113,9 @@ final class LeaseHolder {
         Slots missing = mine.minus(holdings.slots());
         if (missing.isEmpty()) return mine;
         List<Entry> owners = owners();
-        List<Progress> progress = owners.stream().map(other -> new Progress(other.since(), other.released(), releasing.get(other.id()))).toList();
+        List<Progress> progress = owners.stream()
+                .map(other -> new Progress(other.since(), other.released(), releasing.get(other.id())))
+                .toList();
         return mine.minus(missing).union(Handoff.available(missing, table, owners.indexOf(entry), progress));
     }
 
@@ -126,7 +128,8 @@ final class LeaseHolder {
     }
 
     void onReleasing(Releasing message) {
-        if (entry == null || message.epoch() != configuration.epoch() || configuration.entry(message.process()) == null) return;
+        if (entry == null || message.epoch() != configuration.epoch() || configuration.entry(message.process()) == null)
+            return;
         needsUpdate |= !message.slots().equals(releasing.put(message.process(), message.slots()));
     }
 

@@ -93,7 +93,9 @@ final class LocalRing {
             members = new RingMembers(
                     context.ringId(), context.node().freshSnapshot().members());
             warning = members.warning(settings.expected());
-            if (warning.isEmpty() && goal.weight() <= 0 && members.live().stream().allMatch(member -> member.ring().weight() == 0))
+            if (warning.isEmpty()
+                    && goal.weight() <= 0
+                    && members.live().stream().allMatch(member -> member.ring().weight() == 0))
                 warning = "has no owners: no live member has its tag and a weight above 0";
         }
         coordination.advance(goal, members, context);

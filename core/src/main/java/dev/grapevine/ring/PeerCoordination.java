@@ -1,13 +1,13 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.ring.Handoff.Progress;
-import java.util.ArrayList;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.ring.Handoff.Progress;
 import dev.grapevine.ring.OwnerTable.Participant;
 import dev.grapevine.ring.RingMembers.Live;
 import dev.grapevine.ring.RingMessage.Claim;
 import dev.grapevine.ring.RingMessage.Grant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +75,9 @@ final class PeerCoordination implements Coordination {
             if (context.node().member(grant.member()) == null) return;
             Granted before = grants.get(grant.member());
             // A partial grant goes over TCP, and may be overtaken by the full one.
-            if (before != null && before.generation() == grant.generation() && before.releasing().isEmpty()) return;
+            if (before != null
+                    && before.generation() == grant.generation()
+                    && before.releasing().isEmpty()) return;
             grants.put(grant.member(), new Granted(grant.generation(), grant.isEstablished(), grant.releasing()));
             if (grant.isEstablished()) settledNanos = 0; // it vouches for the member list
             long delay = grants.size() + 1 >= members.live().size() ? 0 : ACQUIRE_INTERVAL_NANOS;
@@ -153,7 +155,9 @@ final class PeerCoordination implements Coordination {
     private boolean hasGranted(Live peer, RingContext context) {
         Granted granted = grants.get(peer.name());
         return peer.name().equals(context.selfName())
-                || granted != null && granted.generation() == peer.member().generation() && granted.releasing().isEmpty();
+                || granted != null
+                        && granted.generation() == peer.member().generation()
+                        && granted.releasing().isEmpty();
     }
 
     /**
@@ -166,7 +170,10 @@ final class PeerCoordination implements Coordination {
         for (Participant participant : table.participants()) {
             if (participant.name().equals(context.selfName())) self = progress.size();
             Granted granted = grants.get(participant.name());
-            progress.add(granted == null ? new Progress(1, 0, null) : new Progress(granted.isEstablished() ? 0 : 1, 0, granted.releasing()));
+            progress.add(
+                    granted == null
+                            ? new Progress(1, 0, null)
+                            : new Progress(granted.isEstablished() ? 0 : 1, 0, granted.releasing()));
         }
         return Handoff.available(missing, table, self, progress);
     }
@@ -178,7 +185,9 @@ final class PeerCoordination implements Coordination {
         // With an older record of the claimant, a lower weight that it announced earlier could still be on its way.
         if (claim.membersHash() != members.hash() || claimant.incarnation() < claim.incarnation()) return false;
         Member self = context.node().self();
-        context.send(claimant.address(), new Grant(self.name(), self.generation(), claim.id(), isEstablished, holdings.releasing()));
+        context.send(
+                claimant.address(),
+                new Grant(self.name(), self.generation(), claim.id(), isEstablished, holdings.releasing()));
         return true;
     }
 
@@ -192,7 +201,10 @@ final class PeerCoordination implements Coordination {
         if (!isAnnounced(context)) return;
         backoff = Math.clamp(2L * backoff, 1, MAX_BACKOFF);
         Claim claim = new Claim(context.selfName(), context.node().self().incarnation(), claimId, members.hash());
-        awaited = members.live().stream().filter(peer -> !hasGranted(peer, context)).map(Live::name).toList();
+        awaited = members.live().stream()
+                .filter(peer -> !hasGranted(peer, context))
+                .map(Live::name)
+                .toList();
         for (String peer : awaited) context.send(peer, claim);
     }
 
@@ -229,7 +241,10 @@ final class PeerCoordination implements Coordination {
 
     @Override
     public String warning() {
-        return backoff < MAX_BACKOFF || isEstablished || awaited.isEmpty() ? "" : "has keys without an owner until these members release them to this node: " + RingMembers.list(awaited);
+        return backoff < MAX_BACKOFF || isEstablished || awaited.isEmpty()
+                ? ""
+                : "has keys without an owner until these members release them to this node: "
+                        + RingMembers.list(awaited);
     }
 
     @Override

@@ -75,7 +75,12 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     record Grant(String member, long generation, long claimId, boolean isEstablished, Slots releasing) implements Body {
         @Override
         public Grant visitFields(Fields f) {
-            return new Grant(name(member, f), f.varint(generation), f.i64(claimId), f.flag(isEstablished), releasing.visitFields(f));
+            return new Grant(
+                    name(member, f),
+                    f.varint(generation),
+                    f.i64(claimId),
+                    f.flag(isEstablished),
+                    releasing.visitFields(f));
         }
     }
 

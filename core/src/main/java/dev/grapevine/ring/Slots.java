@@ -1,7 +1,7 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.wire.Fields;
 import dev.grapevine.core.Recordable;
+import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import java.util.Arrays;
 import java.util.List;

@@ -8,12 +8,15 @@ import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.rpc.RpcMessage.Body;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A reliable, ordered channel of frames to one peer. Small frames use UDP. If a frame is too large or an ack is
  * overdue, all unacked frames are retransmitted in order over TCP (go-back-N), and later frames follow them there. The
- * receiver drops duplicates.
+ * receiver drops duplicates, and reorders frames within the UDP window.
  */
 final class RpcChannel {
     /** A timer callback. It must reschedule or remove its own alarm. */
@@ -46,6 +49,7 @@ final class RpcChannel {
     // MiB per peer's stream, and a socket's receive buffer holds the datagrams of a few peers.
     private static final long TCP_WINDOW_BYTES = 1 << 20;
     private static final long UDP_WINDOW_BYTES = 32 << 10;
+    private static final long MAX_EARLY_BYTES = 2 * UDP_WINDOW_BYTES; // a window with its headers
 
     private static final long ACK_DELAY_NANOS = 20_000_000;
     private static final long ACK_TIMEOUT_NANOS = 250_000_000;
@@ -69,6 +73,9 @@ final class RpcChannel {
     private final Alarm<TimerTask> alarm = new Alarm<>(this::flush);
     private final Deque<Frame> unsent = new ArrayDeque<>();
     private final Deque<Frame> unacked = new ArrayDeque<>();
+    private final Map<Long, RpcMessage> early = new HashMap<>(); // by sequence: received after a gap; never iterated
+    private long earlyBytes;
+    private @Nullable Body inSequence; // until it is polled
     private long lastSequence;
     private long lastAccepted;
     private long inFlightBytes;
@@ -220,14 +227,32 @@ final class RpcChannel {
     }
 
     /**
-     * Returns whether this is the next frame in sequence. Earlier ones are duplicates; later ones will be retransmitted
-     * after the gap.
+     * Takes a frame. One that has overtaken its predecessor is kept if there is room, and otherwise left to be
+     * retransmitted after the gap.
      */
-    boolean accept(RpcMessage message, long nowNanos) {
+    void receive(RpcMessage message, long nowNanos) {
         peerByStream = message.byStream();
         ackDueNanos = Math.min(ackDueNanos, nowNanos + ACK_DELAY_NANOS);
-        if (message.sequence() != lastAccepted + 1) return false;
+        if (message.sequence() <= lastAccepted || early.containsKey(message.sequence())) return;
+        if (message.sequence() == lastAccepted + 1) inSequence = message.body();
+        else if (earlyBytes + message.sizeBytes() <= MAX_EARLY_BYTES) {
+            early.put(message.sequence(), message);
+            earlyBytes += message.sizeBytes();
+        }
+    }
+
+    /** Returns the next frame in sequence; null if it has not arrived. */
+    @Nullable
+    Body poll() {
+        Body body = inSequence;
+        inSequence = null;
+        if (body == null) {
+            RpcMessage kept = early.isEmpty() ? null : early.remove(lastAccepted + 1);
+            if (kept == null) return null;
+            earlyBytes -= kept.sizeBytes();
+            body = kept.body();
+        }
         lastAccepted++;
-        return true;
+        return body;
     }
 }

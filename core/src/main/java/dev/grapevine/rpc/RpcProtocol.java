@@ -340,8 +340,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             return;
         }
         if (message.to().number() > 0) channel.onAck(message.ack());
-        if (message.sequence() > 0 && channel.accept(message, context.nowNanos()))
-            onAccepted(channel, message.body(), context, effects);
+        if (message.sequence() > 0) channel.receive(message, context.nowNanos());
+        for (Body body; (body = channel.poll()) != null; ) onAccepted(channel, body, context, effects);
         channel.flush(context, effects);
     }
 

@@ -202,7 +202,8 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
     private long safeUpTo(Item item) {
         long upTo = item.range().first() - 1;
         for (Peer peer : peers.values())
-            if (peer.lastMessage == Kind.STAYING || peer.lastMessage == Kind.SYNCING) upTo = Math.max(upTo, peer.heldUpTo(item));
+            if (peer.lastMessage == Kind.STAYING || peer.lastMessage == Kind.SYNCING)
+                upTo = Math.max(upTo, peer.heldUpTo(item));
         return upTo;
     }
 
@@ -250,7 +251,8 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
                 unconfirmed.add(protocol.describe(new SequenceRange(range.source(), upTo + 1, range.last())));
         }
         if (hasQueuedWrites()) unconfirmed.add("writes that were still queued");
-        if (lacksSuccessor() && count(Kind.SYNCING) > 0) unconfirmed.add("data that the new members have not fetched yet");
+        if (lacksSuccessor() && count(Kind.SYNCING) > 0)
+            unconfirmed.add("data that the new members have not fetched yet");
         List<String> missing = new ArrayList<>();
         if (!unconfirmed.isEmpty()) {
             for (Member member : context.freshSnapshot().members()) {

@@ -438,7 +438,8 @@ final class StabilityTracker {
     private void trackWritesForArrivals() {
         for (Origin origin : origins) {
             long version = store.visibleVersion(origin);
-            if (version > 0 && unreplicated.stream().noneMatch(write -> write.origin().equals(origin)))
+            if (version > 0
+                    && unreplicated.stream().noneMatch(write -> write.origin().equals(origin)))
                 unreplicated.addLast(new UnreplicatedWrite(origin, version, replica.nowNanos));
         }
         if (isTracking()) scheduleGossip();

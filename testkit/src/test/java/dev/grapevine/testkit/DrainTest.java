@@ -1,9 +1,9 @@
 package dev.grapevine.testkit;
 
-import dev.grapevine.ClusterTimeoutException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LeaveResult;
 import dev.grapevine.core.Event;
@@ -75,7 +75,8 @@ class DrainTest {
             assertThat(newcomer.state().lwwMap("m").keys().size() == 5).isEqualTo(isDrained);
             newcomer.initialSync()
                     .exceptionally(error -> {
-                        assertThat(((ClusterTimeoutException) error.getCause()).missing()).isNotEmpty();
+                        assertThat(((ClusterTimeoutException) error.getCause()).missing())
+                                .isNotEmpty();
                         return null;
                     })
                     .join();

@@ -84,16 +84,31 @@ class ReplicationWaitTest {
             cluster.crash(i);
             cluster.runFor(Duration.ofSeconds(30));
         }
-        cluster.node(4).state().lwwMap("m").put("k", "v").join().replicatedToAll().join();
+        cluster.node(4)
+                .state()
+                .lwwMap("m")
+                .put("k", "v")
+                .join()
+                .replicatedToAll()
+                .join();
     }
 
     @GrapevineTest(nodes = 2, seeds = 2)
     void convergenceDoesNotCountANewMemberThatLacksOlderWrites(SimulatedCluster cluster) {
-        cluster.node(0).state().lwwMap("m").put("k", new byte[5_000_000]).join().replicatedToAll().join();
+        cluster.node(0)
+                .state()
+                .lwwMap("m")
+                .put("k", new byte[5_000_000])
+                .join()
+                .replicatedToAll()
+                .join();
         Grapevine newcomer = cluster.add();
         cluster.runFor(Duration.ofSeconds(1));
         assertThat(newcomer.state().lwwMap("m").keys()).isEmpty();
         assertThat(cluster.node(0).state().status().convergence().upToDate()).isLessThan(3);
-        cluster.eventually("all have it", Duration.ofSeconds(20), () -> cluster.node(0).state().status().convergence().upToDate() == 3);
+        cluster.eventually(
+                "all have it",
+                Duration.ofSeconds(20),
+                () -> cluster.node(0).state().status().convergence().upToDate() == 3);
     }
 }

@@ -1,9 +1,5 @@
 package dev.grapevine.testkit;
 
-import dev.grapevine.sim.Host;
-import dev.grapevine.sim.Simulation;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +7,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.RpcException;
 import dev.grapevine.membership.Status;
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Ownership lookups and requests to owners, through the public API. */
 class RingTest {
@@ -299,7 +299,10 @@ class RingTest {
             cluster.runFor(Duration.ofSeconds(2));
             cluster.crash(1);
             cluster.runFor(Duration.ofSeconds(6));
-            assertThat(KEYS).filteredOn(key -> ownersOf(cluster, key).isEmpty()).isNotEmpty().isSubsetOf(itsOwn);
+            assertThat(KEYS)
+                    .filteredOn(key -> ownersOf(cluster, key).isEmpty())
+                    .isNotEmpty()
+                    .isSubsetOf(itsOwn);
         }
     }
 
@@ -309,18 +312,23 @@ class RingTest {
         ring(cluster.node(1)).onRevoked(lost -> cluster.runFor(Duration.ofMinutes(5)));
         Ring joiner = ring(cluster.add());
         cluster.runFor(Duration.ofSeconds(5));
-        assertThat(joiner.configWarning()).contains("ring jobs has keys without an owner until these members release them to this node: node-1");
+        assertThat(joiner.configWarning())
+                .contains("ring jobs has keys without an owner until these members release them to this node: node-1");
     }
 
     /** On sockets, a tick that seems late is taken for a pause, which slows the failure detector down. */
     @GrapevineTest(nodes = 3, seeds = 1)
     void aRingSetsNoDeadlineInThePast(SimulatedCluster cluster) {
-        cluster.deploy(node -> List.of(node.ring("available"), node.ring("exclusive").quorum(3)));
+        cluster.deploy(
+                node -> List.of(node.ring("available"), node.ring("exclusive").quorum(3)));
         cluster.runFor(Duration.ofSeconds(10));
         cluster.crash(2);
         Simulation simulation = cluster.simulation();
         Host host = simulation.hosts().getFirst();
-        cluster.always("no deadline has passed", TIMEOUT, () -> host.machine().nextDeadlineNanos() >= simulation.machineNanos(host));
+        cluster.always(
+                "no deadline has passed",
+                TIMEOUT,
+                () -> host.machine().nextDeadlineNanos() >= simulation.machineNanos(host));
     }
 
     @GrapevineTest(nodes = 4, seeds = 8)

@@ -144,4 +144,16 @@ class RpcBulkheadTest {
     private static CompletableFuture<Response> follow(Grapevine from, String route) {
         return from.rpc().request("node-" + route.charAt(0), "hop", route.substring(1));
     }
+
+    @GrapevineTest(nodes = 2, seeds = 3)
+    void requestsThatOvertakeEachOtherWaitForNoRetransmission(SimulatedCluster cluster) {
+        List<String> handled = new ArrayList<>();
+        cluster.node(1).rpc().onRequest("log", request -> handled.add(request.asString()));
+        cluster.node(0).rpc().request("node-1", "log", "first").join();
+        List<String> sent =
+                IntStream.range(0, 100).mapToObj(i -> "request " + i).toList();
+        for (String text : sent) cluster.node(0).rpc().request("node-1", "log", text);
+        cluster.runFor(Duration.ofMillis(20)); // a retransmission takes 250 ms
+        assertThat(handled.subList(1, handled.size())).isEqualTo(sent);
+    }
 }
