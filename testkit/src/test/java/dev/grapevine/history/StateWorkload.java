@@ -92,7 +92,7 @@ final class StateWorkload implements Workload {
 
     /** In some runs, writes so much that a new member needs seconds to catch up. */
     void preload() {
-        int keys = cluster.pick(List.of(0, 0, 0, 0, 0, 0, 0, 150, 150, 150, 1100));
+        int keys = random.nextInt(20) == 0 ? 1100 : random.nextInt(4) == 0 ? 150 : 0;
         isBig = keys > 1000;
         if (keys == 0) return;
         for (int i = 0; i < keys; i++)

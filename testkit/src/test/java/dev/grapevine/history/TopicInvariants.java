@@ -1,5 +1,6 @@
 package dev.grapevine.history;
 
+import dev.grapevine.history.Cluster.DeclaredFailed;
 import dev.grapevine.history.TopicWorkload.Confirmed;
 import dev.grapevine.history.TopicWorkload.Lost;
 import dev.grapevine.history.TopicWorkload.Published;
@@ -92,6 +93,12 @@ final class TopicInvariants {
         Map<Arrival, Double> arrivals = arrivals(history);
         for (Event<Confirmed> confirmed : history.events(Confirmed.class))
             for (String name : confirmed.fact().live()) {
+                boolean failedMeanwhile = history.events(DeclaredFailed.class).stream()
+                        .anyMatch(failure -> failure.instance() == confirmed.instance()
+                                && failure.fact().member().equals(name)
+                                && failure.at() >= confirmed.fact().since()
+                                && failure.at() <= confirmed.at());
+                if (failedMeanwhile) continue;
                 String message = confirmed.fact().message();
                 boolean received = history.instances().stream()
                         .filter(instance -> instance.name.equals(name))

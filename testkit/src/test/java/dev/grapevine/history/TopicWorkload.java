@@ -33,7 +33,7 @@ final class TopicWorkload implements Workload {
     record AwaitReceipts(String message, double timeout) implements History.Timed {}
 
     /** All receipts have arrived. The publisher listed these members as live both before and after the wait. */
-    record Confirmed(String message, List<String> live) {}
+    record Confirmed(String message, double since, List<String> live) {}
 
     private final Cluster cluster;
     private final History history;
@@ -100,11 +100,12 @@ final class TopicWorkload implements Workload {
     }
 
     private void awaitReceipts(Instance instance, String message, Topic.Publication publication) {
+        double since = history.now();
         List<String> live = new ArrayList<>(Cluster.liveMembers(instance));
         history.call(instance, new AwaitReceipts(message, RECEIPT_TIMEOUT), publication::deliveredToAll)
                 .thenRun(() -> {
                     live.retainAll(Cluster.liveMembers(instance));
-                    history.add(instance, new Confirmed(message, live));
+                    history.add(instance, new Confirmed(message, since, live));
                 });
     }
 
