@@ -29,12 +29,6 @@ class GuaranteesTest {
                         .flatMap(outcome -> outcome.violations().values().stream())
                         .limit(3))
                 .isEmpty();
-        if (seed == null)
-            assertThat(outcomes.stream()
-                            .flatMap(outcome -> outcome.applied().stream())
-                            .distinct())
-                    .as("invariants that had something to check")
-                    .containsAll(names());
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.util.stream.LongStream;
 /** Checks a range of seeds on all cores. {@code scripts/check-histories} runs it. */
 final class Search {
     private static final int PROGRESS_EVERY = 250;
+    private static final int SEEDS_THAT_APPLY_EVERY_INVARIANT = 1000;
 
     private Search() {}
 
@@ -29,7 +30,18 @@ final class Search {
         System.out.println("seeds " + first + " to " + (first + count - 1));
         List<Outcome> outcomes = check(first, count);
         summarize(outcomes);
-        System.exit(outcomes.stream().allMatch(outcome -> outcome.violations().isEmpty()) ? 0 : 1);
+        boolean isVacuous = count >= SEEDS_THAT_APPLY_EVERY_INVARIANT
+                && Invariant.ALL.stream()
+                        .anyMatch(invariant -> outcomes.stream()
+                                .noneMatch(outcome -> outcome.applied().contains(invariant.name())));
+        if (isVacuous) System.out.println("an invariant never had anything to check");
+        System.exit(
+                !isVacuous
+                                && outcomes.stream()
+                                        .allMatch(
+                                                outcome -> outcome.violations().isEmpty())
+                        ? 0
+                        : 1);
     }
 
     static long freshSeed() {
