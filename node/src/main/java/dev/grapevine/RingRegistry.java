@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class RingRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long HANDOFF_TIMEOUT_SECONDS = 60; // for work on revoked keys to finish
-    private static final long LOG_DELAY_SECONDS = 10; // longer than a cold start or a failover
+    private static final long LOG_DELAY_SECONDS = 6; // longer than a cold start or a failover
 
     private final String node;
     private final Driver driver;
@@ -126,7 +126,7 @@ final class RingRegistry {
         logChecks.remove(ring.name());
         if (driver.closed().isDone()) return;
         List<String> now = problems(ring);
-        if (!now.equals(before)) {
+        if (now.size() > before.size()) { // part of it may be transient
             scheduleLog(ring);
             return;
         }

@@ -1,6 +1,5 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.ring.Configuration.Entry;
@@ -17,6 +16,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Creates a configuration where Paxos cannot: at a cold start, and after a majority of the voters has restarted and so
@@ -41,8 +42,9 @@ final class Recovery {
         WAITING
     }
 
-    private final Set<Long> departed = new TreeSet<>(); // voters known to have stopped for good
+    private final Set<Long> departed = new TreeSet<>(); // processes known to have stopped for good
     private Configuration current = Configuration.NONE;
+    private List<Process> processes = List.of(); // its voters and entries
     private Phase phase = Phase.IDLE;
     private long possibleSinceNanos = Long.MAX_VALUE;
     private long dueNanos;
@@ -54,34 +56,36 @@ final class Recovery {
 
     void onConfiguration(Configuration next) {
         current = next;
-        departed.retainAll(next.voters().stream().map(Process::id).toList());
+        processes = Stream.concat(
+                        next.voters().stream(), next.entries().stream().map(Entry::process))
+                .toList();
+        departed.retainAll(ids(process -> true));
         reset();
     }
 
-    /** Notes voters that left or were forced to. Reaping proves nothing: the member may only be partitioned. */
+    /** Notes members that left or were forced to. Reaping proves nothing: the member may only be partitioned. */
     void onMemberChanged(MemberChanged change) {
-        String name = change.member().name();
-        String source = change.evidence().source();
-        Member before = change.before();
-        boolean isCertain = source.equals(name) ? before != null && before.isLive() : !source.isEmpty();
-        if (change.kind() == Kind.LEFT && isCertain) onDeparted(name);
+        if (change.kind() == Kind.LEFT && !change.evidence().source().isEmpty())
+            onDeparted(change.member().name());
     }
 
-    /** Notes that this member has stopped for good. Returns whether it is a voter. */
+    /** Notes that this member has stopped for good. Returns whether the configuration has it. */
     boolean onDeparted(String name) {
-        List<Long> ids = current.voters().stream()
-                .filter(voter -> voter.name().equals(name))
-                .map(Process::id)
-                .toList();
+        List<Long> ids = ids(process -> process.name().equals(name));
         departed.addAll(ids);
         return !ids.isEmpty();
     }
 
     void onDeparted(Departed message) {
-        for (long id : message.voters()) if (current.seatOf(id) >= 0) departed.add(id);
+        Set<Long> reported = new TreeSet<>(message.processes());
+        departed.addAll(ids(process -> reported.contains(process.id())));
     }
 
-    /** Tells a random member which voters have left, since it may have joined later or missed it. */
+    private List<Long> ids(Predicate<Process> filter) {
+        return processes.stream().filter(filter).map(Process::id).toList();
+    }
+
+    /** Tells a random member which processes have left, since it may have joined later or missed it. */
     private void gossipDeparted(RingMembers members, RingContext context) {
         Live peer = departed.isEmpty() ? null : members.randomPeer(context);
         if (peer != null) context.send(peer.name(), new Departed(List.copyOf(departed)));
@@ -102,11 +106,11 @@ final class Recovery {
     private String blocker(Set<String> present, int expected, RingMembers members) {
         Set<String> missing = new TreeSet<>(members.failed());
         for (Live member : members.live()) if (member.ring().expected() > 0) missing.add(member.name());
+        for (Process process : processes) if (!departed.contains(process.id())) missing.add(process.name());
         int voters = 0;
         int presentVoters = 0;
         for (Process voter : current.voters()) {
             if (departed.contains(voter.id())) continue;
-            missing.add(voter.name());
             voters++;
             if (present.contains(voter.name())) presentVoters++;
         }
@@ -116,7 +120,7 @@ final class Recovery {
         if (missing.size() >= Configuration.majority(Configuration.seatsFor(expected))
                 || voters > 0 && presentVoters < Configuration.majority(voters))
             return "no quorum: these unreachable members may have one: " + RingMembers.list(missing)
-                    + "; if they are gone for good, remove them with forceLeave";
+                    + "; if they are gone for good and the ring runs nowhere else, remove them with forceLeave";
         return "";
     }
 

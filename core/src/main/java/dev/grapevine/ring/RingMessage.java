@@ -230,11 +230,11 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
 
     // ---- cold start and recovery ----
 
-    /** The voters that have left or were forced to, by process id. */
-    record Departed(List<Long> voters) implements Body {
+    /** The members that have left or were forced to, by process id. */
+    record Departed(List<Long> processes) implements Body {
         @Override
         public Departed visitFields(Fields f) {
-            return new Departed(ids(voters, f));
+            return new Departed(ids(processes, f));
         }
     }
 

@@ -130,11 +130,11 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
         onSelfChanged();
     }
 
-    /** Notes that an operator has declared this member gone. Returns whether it is a voter of some ring. */
+    /** Notes that an operator has declared this member gone. Returns whether some ring counted on it. */
     public boolean onForceLeave(String member) {
-        boolean isVoter = false;
-        for (LocalRing ring : rings.values()) isVoter |= ring.onForceLeave(member);
-        return isVoter;
+        boolean isAwaited = false;
+        for (LocalRing ring : rings.values()) isAwaited |= ring.onForceLeave(member);
+        return isAwaited;
     }
 
     /** Notes that this node's member record has changed, for example its tags. The rings react at the next tick. */

@@ -300,7 +300,9 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 .map(Member::address)
                 .distinct()
                 .count();
-        return 2L * context.liveMembers() > addresses ? null : "most members failed before they responded";
+        return 2L * context.liveMembers() > addresses
+                ? null
+                : "most members failed before they responded; if they are gone for good, remove them with forceLeave";
     }
 
     private TimedOut describe(Wait wait, ProtocolContext context) {

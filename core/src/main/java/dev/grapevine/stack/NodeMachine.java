@@ -253,11 +253,11 @@ public final class NodeMachine implements Machine {
     private void onCommand(long id, MemberCommand command) {
         if (command instanceof MemberCommand.ForceLeave(String name)) {
             Member member = membership.member(name);
-            // A ring may still wait for a voter that the member list has dropped.
-            boolean isVoter = (member == null || !member.isLive())
+            // A ring may still wait for a member that the member list has dropped.
+            boolean isAwaited = (member == null || !member.isLive())
                     && protocols.get(RingProtocol.class).onForceLeave(name);
-            if (member == null && !isVoter) throw new IllegalArgumentException("unknown member: " + name);
-            if (member != null && member.status() != Status.FAILED && !isVoter)
+            if (member == null && !isAwaited) throw new IllegalArgumentException("unknown member: " + name);
+            if (member != null && member.status() != Status.FAILED && !isAwaited)
                 throw new IllegalArgumentException("cannot force " + name + " to leave: it has not failed");
         }
         if (command instanceof MemberCommand.Leave) leaveCommandId = id;

@@ -248,7 +248,7 @@ final class AntiEntropy {
             case LEFT -> {
                 String name = remote.name();
                 memberList.onLeft(
-                        new Message.Update.Left(name, remote.generation(), remote.incarnation(), name, 1), from);
+                        new Message.Update.Left(name, remote.generation(), remote.incarnation(), "", 1), from);
             }
         }
     }

@@ -171,7 +171,7 @@ final class MemberList {
                 : state.member.withGeneration(left.generation());
         String reason = left.by().equals(left.name())
                 ? "graceful leave"
-                : left.by().isEmpty() ? "reaped" : "removed by " + left.by();
+                : left.by().isEmpty() ? "left or was reaped" : "removed by " + left.by();
         markLeft(state, departed, left.incarnation(), left.by(), left.hops(), from.address(), reason);
         context.disseminate(left.forwarded());
     }

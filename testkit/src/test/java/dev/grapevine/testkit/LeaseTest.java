@@ -240,6 +240,20 @@ class LeaseTest {
         assertThat(monitor.ring(2).unavailableReason().orElseThrow()).contains("node-0, node-1");
     }
 
+    @GrapevineTest(nodes = 5, seeds = 10)
+    void aMemberThatHasReapedTheOthersCannotDeclareThemGone(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).reapFailedAfter(ofSeconds(20)));
+        OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
+        monitor.runFor(ofSeconds(7));
+        int isolated = cluster.random().nextInt(5);
+        Fault first = cluster.partition(isolated);
+        monitor.runFor(ofSeconds(60));
+        // It now tells another member that all the rest have left.
+        cluster.partition(isolated, (isolated + 1 + cluster.random().nextInt(4)) % 5);
+        first.heal();
+        monitor.runFor(ofSeconds(40));
+    }
+
     @GrapevineTest(nodes = 3, seeds = 5)
     void aRollingDeployMovesTheVotesToTheNewMembers(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);

@@ -100,7 +100,9 @@ public final class Transcript implements Observer {
                 member.name() + " " + kind.name().toLowerCase(Locale.ROOT) + ": " + evidence.reason() + " (incarnation "
                         + member.incarnation()
                         + (evidence.receivedFrom() == null ? "" : ", from " + name(evidence.receivedFrom()))
-                        + (evidence.source().equals(member.name()) ? "" : ", reported by " + evidence.source())
+                        + (evidence.source().isEmpty() || evidence.source().equals(member.name())
+                                ? ""
+                                : ", reported by " + evidence.source())
                         + (evidence.confirmers().isEmpty() ? "" : ", confirmed by " + evidence.confirmers()) + ")";
             case Rumor rumor ->
                 "receives rumor " + rumor.id() + " of " + rumor.origin() + " from " + name(rumor.from()) + " after "
