@@ -95,11 +95,9 @@ final class JoinHandler {
         int row = context.table.row(joiner.name());
         Member existing = memberList.latest(joiner);
         boolean needsNewGeneration = existing.generation() >= joiner.generation() && !isSameProcess(existing, joiner);
-        if (needsNewGeneration
-                && existing.generation() == joiner.generation()
-                && existing.address().equals(joiner.address())) {
-            // A new process that drew the same generation, or a join that the known one sent before a refutation and
-            // that was delayed. Only the process knows which: a new one takes the next generation and retries.
+        if (needsNewGeneration && existing.address().equals(joiner.address())) {
+            // A new process whose clock is behind, or a delayed join that the known one sent before it took its current
+            // generation or incarnation. Only the process knows which: a new one takes the next generation and retries.
             context.send(from, new Message.MemberRecord(existing));
             return;
         }

@@ -519,11 +519,16 @@ class MembershipTest {
     @Test
     void aRestartWithAnEarlierClockGetsAHigherGeneration() {
         addMembers(1, 2);
+        // It may also be a delayed join of the known process, so the joiner gets the record and decides.
         assertThat(receive(1, new Message.Join(member(1, 400, 0, Status.ALIVE), address(0))))
-                .contains(send(1, admission(member(1, 1001, 0, Status.ALIVE), member(0), member(2))));
+                .contains(send(1, new Message.MemberRecord(member(1))));
+        assertThat(node.member(member(1).name())).isEqualTo(member(1));
+        receive(1, new Message.MemberRecord(member(0, 5000, 0, Status.ALIVE)));
+        assertThat(node.self().generation()).isEqualTo(5001);
         List<Effect> effects = receive(2, admission(member(0, 7000, 0, Status.ALIVE)));
         assertThat(events(effects, MembershipEvent.SelfChanged.class))
-                .containsExactly(new MembershipEvent.SelfChanged(member(0, 7000, 0, Status.ALIVE), member(0)));
+                .containsExactly(new MembershipEvent.SelfChanged(
+                        member(0, 7000, 0, Status.ALIVE), member(0, 5001, 0, Status.ALIVE)));
     }
 
     @Test
