@@ -110,7 +110,7 @@ final class Recovery {
         int voters = 0;
         int presentVoters = 0;
         for (Process voter : current.voters()) {
-            if (departed.contains(voter.id())) continue;
+            if (departed.contains(voter.id()) && !present.contains(voter.name())) continue;
             voters++;
             if (present.contains(voter.name())) presentVoters++;
         }

@@ -61,6 +61,19 @@ class RingRecoveryTest {
         cluster.eventually("the third takes part", ofSeconds(3), monitor.ring(2)::isStable);
     }
 
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aVoterThatLeftAStoppedRingCountsAgainWhenItsNameReturns(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        cluster.crash(1);
+        cluster.crash(2);
+        cluster.start(1);
+        cluster.node(1).awaitMembers(2, ofSeconds(5));
+        cluster.node(1).close();
+        monitor.runFor(ofSeconds(10));
+        cluster.start(1);
+        monitor.awaitOwners(RECOVERY);
+    }
+
     @GrapevineTest(nodes = 3, seeds = 3)
     void aMajorityThatReturnsUnderNewNamesNeedsForceLeave(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
