@@ -124,7 +124,13 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         List<SequenceRange> ranges = new ArrayList<>();
         for (PublisherLog log : context.logs.values()) {
             if (!log.isReliable() || log.retained.isEmpty()) continue;
-            if (log.contiguousUpTo > 0) ranges.add(new SequenceRange(log.key, 1, log.contiguousUpTo));
+            // Only what is retained: a newcomer must not wait for a message that this node has given up.
+            for (Long first = log.retained.firstKey(); first != null && first <= log.contiguousUpTo; ) {
+                long last = first;
+                while (last < log.contiguousUpTo && log.retained.containsKey(last + 1)) last++;
+                ranges.add(new SequenceRange(log.key, first, last));
+                first = log.retained.higherKey(last);
+            }
             for (Available run : log.beyondGap(Long.MAX_VALUE, PublisherLog.MAX_AHEAD))
                 ranges.add(new SequenceRange(log.key, run.first(), run.sequence()));
         }
