@@ -121,12 +121,16 @@ final class RingWorkload implements Workload {
         if (participants.stream()
                 .allMatch(instance ->
                         instance.node.ring(LEASED).unavailableReason().isEmpty())) return;
-        cluster.history.add(null, new ForcedLeaves());
         Set<String> running = new HashSet<>(Cluster.liveMembers(participants.getFirst()));
-        for (Instance instance : participants)
-            for (String word :
-                    instance.node.ring(LEASED).unavailableReason().orElse("").split("\\W+", -1))
-                if (word.matches("pod\\d+") && !running.contains(word)) instance.node.forceLeave(word);
+        for (int round = 0; round < 8; round++) { // a reason names only the first few
+            for (Instance instance : participants) {
+                String reason = instance.node.ring(LEASED).unavailableReason().orElse("");
+                for (String word : reason.split("\\W+", -1))
+                    if (word.matches("pod\\d+") && !running.contains(word)) instance.node.forceLeave(word);
+            }
+            cluster.sleep(0.1);
+        }
+        cluster.history.add(null, new ForcedLeaves());
     }
 
     private void sampleStepped() {
