@@ -270,7 +270,9 @@ final class Cluster implements AutoCloseable {
         List<String> expected =
                 running.stream().map(instance -> instance.name).sorted().toList();
         setCalm(!hasFaults()
-                && running.stream().allMatch(instance -> instance.isReady() && liveMembers(instance).equals(expected)));
+                && running.stream()
+                        .allMatch(instance ->
+                                instance.isReady() && liveMembers(instance).equals(expected)));
         for (Instance instance : running)
             instance.node.member(instance.name).map(Member::generation).ifPresent(generation -> {
                 if (!generation.equals(generations.put(instance, generation)))

@@ -81,7 +81,7 @@ final class LifecycleInvariants {
     private static void newcomersBecomeReady(History history, Verdict verdict) {
         for (Call<InitialSync> sync : history.calls(InitialSync.class)) {
             double end = Math.min(sync.endedAt, sync.invokedAt + sync.operation.timeout());
-            if ( history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
+            if (history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
                 verdict.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
         }
     }

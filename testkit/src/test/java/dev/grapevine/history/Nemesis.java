@@ -45,8 +45,8 @@ final class Nemesis {
     private final Map<Integer, Double> clockSetBackAt = new HashMap<>();
     private final Set<Instance> doomed = new HashSet<>();
     private boolean deploying;
-private int outages;
-private double outageSince;
+    private int outages;
+    private double outageSince;
 
     Nemesis(Cluster cluster, Consumer<Instance> onFreezeOrResume) {
         this.cluster = cluster;
@@ -151,7 +151,8 @@ private double outageSince;
         lasting(null, description, seconds, () -> {
             cluster.network().heal(partition);
             // TCP doubles its retransmission timeout, so a connection may stay silent for as long again.
-            if (--outages == 0) cluster.after(Math.max(0, history.now() - outageSince - History.SETTLING), cluster.hold());
+            if (--outages == 0)
+                cluster.after(Math.max(0, history.now() - outageSince - History.SETTLING), cluster.hold());
         });
     }
 
