@@ -154,7 +154,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
 
     private void onResponse(Address from, Response response, ProtocolContext context) {
         if (waits.isEmpty()) return;
-        // A response can arrive after the news that its sender has left, and its data will then never come.
+        // A response can arrive after its sender has left, and its data will then never come.
         if (response.isInSync() && response.inSync().stream().anyMatch(sender -> hasEnded(sender, context))) return;
         for (Identity identity : response.inSync())
             if (!isInSync && inSyncMembers.size() < SyncMessage.MAX_IN_SYNC && !hasEnded(identity, context))

@@ -49,7 +49,7 @@ final class CatchUpTracker {
 
     /** Returns whether a peer that has these versions, by origin hash, is catching up. */
     boolean lacksOldUpdates(Address peer, Map<Long, Long> versions) {
-        // A newcomer's first request may overtake the news of its join.
+        // A newcomer's first request may overtake the announcement of its join.
         if (!isRecent(peer) && !replica.members.livePeers().contains(peer)) onArrivals(List.of(peer));
         if (!isRecent(peer)) return false;
         for (Map.Entry<Long, Long> version : versions.entrySet())
