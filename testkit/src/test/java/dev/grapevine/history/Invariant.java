@@ -5,7 +5,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /** The check for one sentence of {@code docs/guarantees.md}, which cites it by name. */
-record Invariant(String name, BiConsumer<History, Verdict> check) {
+record Invariant(String name, BiConsumer<History, Checks> check) {
     static final List<Invariant> ALL = Stream.of(
                     RingInvariants.ALL,
                     LifecycleInvariants.ALL,
@@ -15,9 +15,9 @@ record Invariant(String name, BiConsumer<History, Verdict> check) {
             .flatMap(List::stream)
             .toList();
 
-    Verdict judge(History history) {
-        Verdict verdict = new Verdict();
-        check.accept(history, verdict);
-        return verdict;
+    Checks judge(History history) {
+        Checks checks = new Checks();
+        check.accept(history, checks);
+        return checks;
     }
 }

@@ -37,26 +37,26 @@ final class LifecycleInvariants {
 
     private LifecycleInvariants() {}
 
-    private static void membersConverge(History history, Verdict verdict) {
+    private static void membersConverge(History history, Checks checks) {
         for (Event<FaultsEnded> healed : history.events(FaultsEnded.class)) {
             boolean calm = false;
             for (Event<Calm> change : history.events(Calm.class))
                 if (change.at() <= healed.at()) calm = change.fact().calm();
                 else calm |= change.fact().calm() && change.at() <= healed.at() + Run.RECOVERY;
-            verdict.require(calm, healed, "DeclaredFailed", () -> "a member is not ready, or its member list is wrong");
+            checks.require(calm, healed, "DeclaredFailed", () -> "a member is not ready, or its member list is wrong");
         }
     }
 
-    private static void noFalseFailure(History history, Verdict verdict) {
+    private static void noFalseFailure(History history, Checks checks) {
         for (Event<DeclaredFailed> failure : history.events(DeclaredFailed.class))
-            verdict.require(
+            checks.require(
                     !history.isHealthy(failure.at(), failure.at()),
                     failure,
                     failure.fact().member(),
                     () -> "nothing was wrong");
     }
 
-    private static void stableGeneration(History history, Verdict verdict) {
+    private static void stableGeneration(History history, Checks checks) {
         Map<Instance, Long> first = new HashMap<>();
         Map<Instance, Long> current = new HashMap<>();
         for (Event<Generation> event : history.events(Generation.class)) {
@@ -67,59 +67,58 @@ final class LifecycleInvariants {
                     && history.instances().stream()
                             .filter(other -> other.id < instance.id && other.name.equals(instance.name))
                             .anyMatch(other -> current.getOrDefault(other, Long.MAX_VALUE) >= first.get(instance));
-            verdict.require(
-                    before == null || hadToOvertake, event, instance.name, () -> "its generation was " + before);
+            checks.require(before == null || hadToOvertake, event, instance.name, () -> "its generation was " + before);
         }
     }
 
-    private static void coldStartIsReady(History history, Verdict verdict) {
+    private static void coldStartIsReady(History history, Checks checks) {
         for (Call<InitialSync> sync : history.calls(InitialSync.class))
             if (sync.caller.id < history.plan().members())
-                verdict.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
+                checks.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
     }
 
-    private static void newcomersBecomeReady(History history, Verdict verdict) {
+    private static void newcomersBecomeReady(History history, Checks checks) {
         for (Call<InitialSync> sync : history.calls(InitialSync.class)) {
             double end = Math.min(sync.endedAt, sync.invokedAt + sync.operation.timeout());
             if (history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
-                verdict.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
+                checks.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
         }
     }
 
-    private static void waitsEnd(History history, Verdict verdict) {
+    private static void waitsEnd(History history, Checks checks) {
         for (Call<History.Timed> wait : history.calls(History.Timed.class)) {
             double deadline = wait.invokedAt
                     + wait.operation.timeout() * SLACK
                     + history.frozenAfter(wait.caller, wait.invokedAt);
             boolean wasKilled = wait.caller.closingAt == Instance.NEVER && wait.caller.endedAt <= deadline;
             if (!wasKilled && deadline <= history.end())
-                verdict.require(
+                checks.require(
                         wait.endedAt <= deadline, wait.invocation, wait.caller.name, () -> "ended at " + wait.endedAt);
         }
     }
 
-    private static void timeoutsNameTheMissing(History history, Verdict verdict) {
+    private static void timeoutsNameTheMissing(History history, Checks checks) {
         for (Call<History.Timed> wait : history.calls(History.Timed.class)) {
             if (!(wait.error instanceof ClusterTimeoutException timeout)) continue;
             boolean hadJoined = history.events(Joined.class).stream()
                     .anyMatch(joined -> joined.instance() == wait.caller && joined.at() < wait.invokedAt);
             boolean names = !timeout.missing().isEmpty()
                     && timeout.getMessage().contains(timeout.missing().getFirst());
-            if (hadJoined) verdict.require(names, wait.invocation, wait.caller.name, wait::outcome);
+            if (hadJoined) checks.require(names, wait.invocation, wait.caller.name, wait::outcome);
         }
     }
 
-    private static void healthyCloseLeavesNothing(History history, Verdict verdict) {
+    private static void healthyCloseLeavesNothing(History history, Checks checks) {
         for (Call<Leave> leave : history.calls(Leave.class))
             if (history.isOnlyDisturbance(leave.invokedAt, leave.caller.endedAt - leave.invokedAt))
-                verdict.require(
+                checks.require(
                         leave.result instanceof LeaveResult result && result.isDrained(),
                         leave.invocation,
                         leave.caller.name,
                         leave::outcome);
     }
 
-    private static void closeDrains(History history, Verdict verdict) {
+    private static void closeDrains(History history, Checks checks) {
         for (Call<Leave> leave : history.calls(Leave.class)) {
             if (leave.result instanceof LeaveResult result && !result.isDrained()) continue;
             Instance leaver = leave.caller;
@@ -131,14 +130,14 @@ final class LifecycleInvariants {
                     handedOver.add(received.fact().message());
             for (Call<Append> append : history.calls(Append.class))
                 if (append.caller == leaver && append.succeeded())
-                    verdict.require(
+                    checks.require(
                             handedOver.contains(append.operation.key()),
                             append.invocation,
                             append.operation.key(),
                             () -> "no other member got it, and leave() " + leave.outcome());
             for (Event<Published> published : history.events(Published.class))
                 if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE))
-                    verdict.require(
+                    checks.require(
                             handedOver.contains(published.fact().message()),
                             published,
                             published.fact().message(),

@@ -36,10 +36,9 @@ record Outcome(long seed, Set<String> applied, Map<String, String> violations) {
             if (printHistory) history.events().forEach(System.out::println);
         }
         for (Invariant invariant : Invariant.ALL) {
-            Verdict verdict = invariant.judge(history);
-            if (verdict.applied()) outcome.applied.add(invariant.name());
-            if (verdict.isViolated())
-                outcome.report(invariant.name(), verdict.message(), verdict.slice(history), history);
+            Checks checks = invariant.judge(history);
+            if (checks.applied()) outcome.applied.add(invariant.name());
+            if (checks.isViolated()) outcome.report(invariant.name(), checks.message(), checks.slice(history), history);
         }
         return outcome;
     }

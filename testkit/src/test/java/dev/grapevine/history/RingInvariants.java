@@ -56,12 +56,12 @@ final class RingInvariants {
 
     private RingInvariants() {}
 
-    private static void singleOwner(History history, Verdict verdict) {
+    private static void singleOwner(History history, Checks checks) {
         for (List<Tenure> tenures : byKey(history, LEASED))
             for (int i = 1; i < tenures.size(); i++) {
                 Tenure earlier = tenures.get(i - 1);
                 Tenure later = tenures.get(i);
-                verdict.require(
+                checks.require(
                         earlier.to() <= later.from(),
                         later.gain(),
                         later.subject(),
@@ -69,7 +69,7 @@ final class RingInvariants {
             }
     }
 
-    private static void tokenGrows(History history, Verdict verdict) {
+    private static void tokenGrows(History history, Checks checks) {
         for (List<Tenure> tenures : byKey(history, LEASED))
             for (int i = 1; i < tenures.size(); i++) {
                 Tenure earlier = tenures.get(i - 1);
@@ -79,7 +79,7 @@ final class RingInvariants {
                         : later.token() > earlier.token();
                 boolean clockJumped =
                         history.events(ClockJumped.class).stream().anyMatch(jump -> jump.at() < later.from());
-                verdict.require(
+                checks.require(
                         holds || clockJumped && mayHaveLostVoters(history, later.from()),
                         later.gain(),
                         later.subject(),
@@ -87,11 +87,11 @@ final class RingInvariants {
             }
     }
 
-    private static void tokenMeansLease(History history, Verdict verdict) {
+    private static void tokenMeansLease(History history, Checks checks) {
         for (Event<Owns> event : history.events(Owns.class)) {
             Owns owns = event.fact();
             boolean hasLease = owns.owns() && owns.ring().equals(RingWorkload.LEASED);
-            verdict.require(
+            checks.require(
                     hasLease == (owns.token() != RingWorkload.NO_TOKEN),
                     event,
                     owns.key(),
@@ -99,42 +99,42 @@ final class RingInvariants {
         }
     }
 
-    private static void stoppedRingRestarts(History history, Verdict verdict) {
+    private static void stoppedRingRestarts(History history, Checks checks) {
         for (Event<ForcedLeaves> forced : history.events(ForcedLeaves.class))
             for (List<Tenure> tenures : byKey(history, LEASED))
-                verdict.require(
+                checks.require(
                         isOwned(tenures, forced.at() + RESTART, owner -> true),
                         forced,
                         "Warning",
                         () -> "a key still has no owner");
     }
 
-    private static void crashFailover(History history, Verdict verdict) {
+    private static void crashFailover(History history, Checks checks) {
         for (List<Tenure> tenures : byKey(history, PROMPT))
             for (Event<Killed> kill : history.events(Killed.class))
                 if (history.isOnlyDisturbance(kill.at(), CRASH_FAILOVER))
-                    requireShortGaps(verdict, tenures, kill.at(), CRASH_FAILOVER, CRASH_FAILOVER);
+                    requireShortGaps(checks, tenures, kill.at(), CRASH_FAILOVER, CRASH_FAILOVER);
     }
 
-    private static void leaveHandoff(History history, Verdict verdict) {
+    private static void leaveHandoff(History history, Checks checks) {
         for (List<Tenure> tenures : byKey(history, PROMPT))
             for (Call<Leave> leave : history.calls(Leave.class)) {
                 double seconds = leave.caller.endedAt - leave.invokedAt + LEAVE_HANDOFF;
                 if (!history.isOnlyDisturbance(leave.invokedAt, seconds)) continue;
-                requireShortGaps(verdict, tenures, leave.invokedAt, seconds, LEAVE_HANDOFF);
+                requireShortGaps(checks, tenures, leave.invokedAt, seconds, LEAVE_HANDOFF);
             }
     }
 
-    private static void joinHandoff(History history, Verdict verdict) {
+    private static void joinHandoff(History history, Checks checks) {
         for (List<Tenure> tenures : byKey(history, PROMPT))
             for (Event<Started> start : history.events(Started.class))
                 if (history.isOnlyDisturbance(start.at(), JOIN_SECONDS))
-                    requireShortGaps(verdict, tenures, start.at(), JOIN_SECONDS - JOIN_HANDOFF, JOIN_HANDOFF);
+                    requireShortGaps(checks, tenures, start.at(), JOIN_SECONDS - JOIN_HANDOFF, JOIN_HANDOFF);
     }
 
     /** Whenever the key loses its owner in a period, another process must own it soon after. */
     private static void requireShortGaps(
-            Verdict verdict, List<Tenure> tenures, double from, double seconds, double limit) {
+            Checks checks, List<Tenure> tenures, double from, double seconds, double limit) {
         for (Tenure ended : tenures) {
             if (ended.to() < from || ended.to() > from + seconds) continue;
             double next = tenures.stream()
@@ -142,7 +142,7 @@ final class RingInvariants {
                     .mapToDouble(Tenure::from)
                     .min()
                     .orElse(Instance.NEVER);
-            verdict.require(
+            checks.require(
                     next - ended.to() <= limit,
                     ended.gain(),
                     ended.subject(),
@@ -150,7 +150,7 @@ final class RingInvariants {
         }
     }
 
-    private static void revokedBeforeAssigned(History history, Verdict verdict) {
+    private static void revokedBeforeAssigned(History history, Checks checks) {
         for (Event<Revoking> revoking : history.events(Revoking.class)) {
             double until = revoking.fact().until();
             boolean followsJoinOrLeave = history.events(Disturbance.class).stream()
@@ -162,7 +162,7 @@ final class RingInvariants {
             for (Tenure next :
                     Tenure.of(history, revoking.fact().ring(), revoking.fact().key()))
                 if (next.owner() != revoking.instance() && next.to() > revoking.at())
-                    verdict.require(
+                    checks.require(
                             next.from() >= until - 1e-6,
                             next.gain(),
                             next.subject(),
@@ -170,7 +170,7 @@ final class RingInvariants {
         }
     }
 
-    private static void everyKeyOwned(History history, Verdict verdict) {
+    private static void everyKeyOwned(History history, Checks checks) {
         for (List<Tenure> tenures : byKey(history, PROMPT))
             for (Event<?> moment : healthyMoments(history)) {
                 double at = moment.at() - 1e-6;
@@ -185,7 +185,7 @@ final class RingInvariants {
                         && warns(history, at);
                 String subject =
                         tenures.isEmpty() ? "Warning" : tenures.getFirst().subject();
-                verdict.require(owners == 1 || stopped, moment, subject, () -> subject + " has " + owners + " owners");
+                checks.require(owners == 1 || stopped, moment, subject, () -> subject + " has " + owners + " owners");
             }
     }
 
@@ -197,7 +197,7 @@ final class RingInvariants {
         return moments;
     }
 
-    private static void majoritySideOwns(History history, Verdict verdict) {
+    private static void majoritySideOwns(History history, Checks checks) {
         for (Event<Split> split : history.events(Split.class)) {
             List<Instance> side = split.fact().side();
             if (!history.isOnlyDisturbance(split.at(), split.fact().seconds() - 1)) continue;
@@ -205,7 +205,7 @@ final class RingInvariants {
             for (List<Tenure> tenures : byKey(history, LEASED)) {
                 if (!isOwned(tenures, split.at(), owner -> true)) continue;
                 for (double after : List.of(CRASH_FAILOVER, split.fact().seconds() - 1))
-                    verdict.require(
+                    checks.require(
                             isOwned(tenures, split.at() + after, owner -> !side.contains(owner)),
                             split,
                             tenures.getFirst().subject(),
@@ -214,12 +214,12 @@ final class RingInvariants {
         }
     }
 
-    private static void availableWithoutQuorum(History history, Verdict verdict) {
+    private static void availableWithoutQuorum(History history, Checks checks) {
         for (Event<SideFormed> formed : history.events(SideFormed.class)) {
             List<Instance> side = formed.fact().side();
             if (side.stream().noneMatch(instance -> instance.opensRings)) continue;
             for (List<Tenure> tenures : byKey(history, OPEN))
-                verdict.require(
+                checks.require(
                         isOwned(tenures, formed.at() + 2, side::contains),
                         formed,
                         tenures.isEmpty() ? "Owns" : tenures.getFirst().subject(),
@@ -231,10 +231,10 @@ final class RingInvariants {
         return tenures.stream().anyMatch(tenure -> tenure.covers(at) && owner.test(tenure.owner()));
     }
 
-    private static void unjoinedOwnsNothing(History history, Verdict verdict) {
+    private static void unjoinedOwnsNothing(History history, Checks checks) {
         if (history.events(Owns.class).isEmpty()) return;
         for (Event<StartedCutOff> start : history.events(StartedCutOff.class))
-            verdict.require(
+            checks.require(
                     history.events(Owns.class).stream()
                             .noneMatch(owns -> owns.instance() == start.instance()
                                     && owns.at() < start.fact().until()),
@@ -243,18 +243,18 @@ final class RingInvariants {
                     () -> "it owns keys before it has reached a seed");
     }
 
-    private static void onlyParticipants(History history, Verdict verdict) {
+    private static void onlyParticipants(History history, Checks checks) {
         for (Event<Replicas> replicas : history.events(Replicas.class))
             for (Instance instance : history.instances())
                 if (!instance.opensRings)
-                    verdict.require(
+                    checks.require(
                             !replicas.fact().members().contains(instance.name),
                             replicas,
                             instance.name,
                             () -> instance + " has not opened the ring");
     }
 
-    private static void successorIsReplica(History history, Verdict verdict) {
+    private static void successorIsReplica(History history, Checks checks) {
         for (Event<Replicas> replicas : history.events(Replicas.class)) {
             Instance owner = replicas.instance();
             double end = Math.min(owner.closingAt, owner.endedAt);
@@ -264,7 +264,7 @@ final class RingInvariants {
                     .filter(tenure -> tenure.from() >= end)
                     .findFirst()
                     .filter(next -> history.isOnlyDisturbance(end, next.from() - end))
-                    .ifPresent(next -> verdict.require(
+                    .ifPresent(next -> checks.require(
                             members.contains(next.owner().name),
                             next.gain(),
                             next.subject(),

@@ -29,29 +29,29 @@ final class RpcInvariants {
             new Invariant("response-is-true", RpcInvariants::responseIsTrue),
             new Invariant("not-handled-is-true", RpcInvariants::notHandledIsTrue),
             new Invariant("requests-reach-participants", RpcInvariants::requestsReachParticipants),
-            new Invariant("chains-complete", (history, verdict) -> answered(history, verdict, true)),
-            new Invariant("callers-are-isolated", (history, verdict) -> answered(history, verdict, false)));
+            new Invariant("chains-complete", (history, checks) -> answered(history, checks, true)),
+            new Invariant("callers-are-isolated", (history, checks) -> answered(history, checks, false)));
 
     private RpcInvariants() {}
 
-    private static void atMostOnce(History history, Verdict verdict) {
+    private static void atMostOnce(History history, Checks checks) {
         Map<String, List<Event<Handled>>> handled = handled(history);
         for (Event<Ask> ask : history.events(Ask.class))
-            verdict.require(
+            checks.require(
                     handled.getOrDefault(ask.fact().request(), List.of()).size() <= 1,
                     ask,
                     ask.fact().request(),
                     () -> "handled twice");
     }
 
-    private static void requestsInOrder(History history, Verdict verdict) {
+    private static void requestsInOrder(History history, Checks checks) {
         Map<String, List<Event<Handled>>> handled = handled(history);
         Map<List<Instance>, Event<Handled>> latest = new HashMap<>();
         for (Event<Ask> ask : history.events(Ask.class)) {
             if (ask.fact().chained()) continue;
             for (Event<Handled> now : handled.getOrDefault(ask.fact().request(), List.of())) {
                 Event<Handled> before = latest.put(List.of(ask.instance(), now.instance()), now);
-                verdict.require(
+                checks.require(
                         before == null || before.fact().turn() < now.fact().turn(),
                         now,
                         ask.fact().request(),
@@ -60,22 +60,22 @@ final class RpcInvariants {
         }
     }
 
-    private static void responseIsTrue(History history, Verdict verdict) {
+    private static void responseIsTrue(History history, Checks checks) {
         Map<String, List<Event<Handled>>> handled = handled(history);
         forAllRequests(history, (request, call) -> {
             if (!(call.result instanceof Response response)) return;
             boolean wasHandled = handled.getOrDefault(request, List.of()).stream()
                     .anyMatch(event -> event.instance().name.equals(response.member()));
-            verdict.require(wasHandled && response.asString().equals(request), call.invocation, request, call::outcome);
+            checks.require(wasHandled && response.asString().equals(request), call.invocation, request, call::outcome);
         });
     }
 
-    private static void notHandledIsTrue(History history, Verdict verdict) {
+    private static void notHandledIsTrue(History history, Checks checks) {
         Map<String, List<Event<Handled>>> handled = handled(history);
         forAllRequests(history, (request, call) -> {
             if (call.error instanceof RejectedException
                     || call.error instanceof RpcException e && NOT_HANDLED.contains(e.reason()))
-                verdict.require(
+                checks.require(
                         !handled.containsKey(request),
                         call.invocation,
                         request,
@@ -83,16 +83,16 @@ final class RpcInvariants {
         });
     }
 
-    private static void requestsReachParticipants(History history, Verdict verdict) {
+    private static void requestsReachParticipants(History history, Checks checks) {
         for (Call<AskOwner> call : history.calls(AskOwner.class))
-            verdict.require(
+            checks.require(
                     !(call.error instanceof RpcException e && e.reason() == RpcException.Reason.NO_HANDLER),
                     call.invocation,
                     call.operation.request(),
                     call::outcome);
     }
 
-    private static void answered(History history, Verdict verdict, boolean chains) {
+    private static void answered(History history, Checks checks, boolean chains) {
         for (Call<Ask> call : history.calls(Ask.class)) {
             boolean isChain = call.operation.chained() || call.operation.hops() > 0;
             if (isChain != chains || !history.isHealthy(call.invokedAt, call.invokedAt + PATIENCE)) continue;
@@ -102,7 +102,7 @@ final class RpcInvariants {
                             && (flood.instance() == call.caller
                                     || chains && flood.instance().name.equals(call.operation.member())));
             if (!floods)
-                verdict.require(
+                checks.require(
                         call.succeeded() && call.endedAt - call.invokedAt <= PATIENCE,
                         call.invocation,
                         call.operation.request(),

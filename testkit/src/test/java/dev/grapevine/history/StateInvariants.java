@@ -48,10 +48,10 @@ final class StateInvariants {
 
     private StateInvariants() {}
 
-    private static void replicasConverge(History history, Verdict verdict) {
+    private static void replicasConverge(History history, Checks checks) {
         List<Event<Contents>> all = history.events(Contents.class);
         for (Event<Contents> other : all)
-            verdict.require(
+            checks.require(
                     other.fact().equals(all.getFirst().fact()),
                     other,
                     "Contents",
@@ -71,44 +71,60 @@ final class StateInvariants {
         return "lacks " + without(items.apply(a), items.apply(b)) + ", has " + without(items.apply(b), items.apply(a));
     }
 
-    private static void writesSurvive(History history, Verdict verdict) {
+    private static void writesSurvive(History history, Checks checks) {
         Set<String> known = new LinkedHashSet<>();
         for (Call<Append> append : ofSurvivors(history, Append.class)) known.add(append.operation.key());
         for (Event<Saw> saw : history.events(Saw.class))
             if (saw.instance().isRunning()) known.add(saw.fact().key());
         for (Event<Contents> end : history.events(Contents.class))
-            requireKeys(verdict, known, end.fact().keys(), end);
+            requireKeys(checks, known, end.fact().keys(), end);
     }
 
-    private static void readyMeansInSync(History history, Verdict verdict) {
+    private static void readyMeansInSync(History history, Checks checks) {
         for (Event<Common> common : history.events(Common.class))
             for (Event<Ready> ready : history.events(Ready.class))
                 if (ready.instance() == common.instance())
-                    requireKeys(verdict, common.fact().keys(), ready.fact().keys(), ready);
+                    requireKeys(
+                            checks,
+                            vouchedFor(history, common, ready),
+                            ready.fact().keys(),
+                            ready);
     }
 
-    private static void replacementLosesNothing(History history, Verdict verdict) {
+    /** An earlier newcomer that became ready meanwhile may vouch too, and need not have what was written after its start. */
+    private static Set<String> vouchedFor(History history, Event<Common> start, Event<Ready> ready) {
+        Set<String> keys = new HashSet<>(start.fact().keys());
+        for (Event<Common> otherStart : history.events(Common.class))
+            for (Event<Ready> other : history.events(Ready.class))
+                if (other.instance() == otherStart.instance()
+                        && otherStart.at() < start.at()
+                        && start.at() <= other.at()
+                        && other.at() < ready.at()) keys.retainAll(other.fact().keys());
+        return keys;
+    }
+
+    private static void replacementLosesNothing(History history, Checks checks) {
         for (Event<Common> common : history.events(Common.class))
             for (Event<Contents> end : history.events(Contents.class))
-                requireKeys(verdict, common.fact().keys(), end.fact().keys(), end);
+                requireKeys(checks, common.fact().keys(), end.fact().keys(), end);
     }
 
-    private static void requireKeys(Verdict verdict, Set<String> expected, Set<String> actual, Event<?> witness) {
+    private static void requireKeys(Checks checks, Set<String> expected, Set<String> actual, Event<?> witness) {
         List<String> lacking = without(expected, actual);
-        verdict.require(
+        checks.require(
                 lacking.isEmpty(),
                 witness,
                 lacking.isEmpty() ? "" : lacking.getFirst(),
                 () -> "lacks " + lacking.size() + " of " + expected.size() + " keys, first " + lacking.getFirst());
     }
 
-    private static void laterWriteWins(History history, Verdict verdict) {
+    private static void laterWriteWins(History history, Checks checks) {
         for (Call<Put> put : ofSurvivors(history, Put.class))
             for (Event<Contents> end : history.events(Contents.class)) {
                 String shown = end.fact().registers().get(put.operation.register());
                 boolean isLast = history.isHealthy(put.invokedAt, history.end())
                         && history.calls(Put.class).getLast() == put;
-                verdict.require(
+                checks.require(
                         isLast ? shown.equals(put.operation.value()) : !shown.equals(put.operation.previous()),
                         put.invocation,
                         put.operation.register(),
@@ -116,18 +132,18 @@ final class StateInvariants {
             }
     }
 
-    private static void lostValueGivesWay(History history, Verdict verdict) {
+    private static void lostValueGivesWay(History history, Checks checks) {
         Set<List<Object>> hadValue = new HashSet<>();
         for (Event<Read> read : history.events(Read.class)) {
             List<Object> replica = List.of(read.instance(), read.fact().register());
             boolean absent = read.fact().value().equals(StateWorkload.ABSENT);
             if (hadValue.contains(replica))
-                verdict.require(!absent, read, read.fact().register(), () -> "the value has vanished");
+                checks.require(!absent, read, read.fact().register(), () -> "the value has vanished");
             if (!absent) hadValue.add(replica);
         }
     }
 
-    private static void countedOnce(History history, Verdict verdict) {
+    private static void countedOnce(History history, Checks checks) {
         Map<String, Long> required = new TreeMap<>();
         for (Call<Count> count : ofSurvivors(history, Count.class))
             required.merge(count.operation.counter(), Math.abs(count.operation.delta()), (a, b) -> a | b);
@@ -138,17 +154,17 @@ final class StateInvariants {
             for (Event<Count> count : history.events(Count.class))
                 if (count.at() <= read.at() && count.fact().counter().equals(counter))
                     invoked |= Math.abs(count.fact().delta());
-            verdict.require((bits & ~invoked) == 0, read, counter, () -> "more than the sum of all changes");
+            checks.require((bits & ~invoked) == 0, read, counter, () -> "more than the sum of all changes");
             if (read.instance().isRunning()) required.merge(counter, bits, (a, b) -> a | b);
         }
         for (Event<Contents> end : history.events(Contents.class))
             required.forEach((counter, bits) -> {
                 long lacking = bits & ~Math.abs(end.fact().counters().get(counter));
-                verdict.require(lacking == 0, end, counter, () -> counter + " lacks changes that sum to " + lacking);
+                checks.require(lacking == 0, end, counter, () -> counter + " lacks changes that sum to " + lacking);
             });
     }
 
-    private static void observedRemove(History history, Verdict verdict) {
+    private static void observedRemove(History history, Checks checks) {
         Set<String> maybeRemoved = new HashSet<>();
         for (Event<Remove> remove : history.events(Remove.class))
             maybeRemoved.add(remove.fact().element());
@@ -156,14 +172,14 @@ final class StateInvariants {
             Set<String> elements = end.fact().elements();
             for (Call<Add> add : ofSurvivors(history, Add.class)) {
                 String element = add.operation.element();
-                verdict.require(
+                checks.require(
                         elements.contains(element) || maybeRemoved.contains(element),
                         add.invocation,
                         element,
                         () -> end.instance() + " lacks the element");
             }
             for (Call<Remove> remove : ofSurvivors(history, Remove.class))
-                verdict.require(
+                checks.require(
                         !elements.contains(remove.operation.element()),
                         remove.invocation,
                         remove.operation.element(),
@@ -171,7 +187,7 @@ final class StateInvariants {
         }
     }
 
-    private static void siblingsKept(History history, Verdict verdict) {
+    private static void siblingsKept(History history, Checks checks) {
         Set<String> maybeSuperseded = new HashSet<>();
         for (Event<Merge> merge : history.events(Merge.class))
             maybeSuperseded.addAll(merge.fact().siblings());
@@ -180,7 +196,7 @@ final class StateInvariants {
                 Set<String> siblings = end.fact().siblings();
                 String value = merge.operation.value();
                 boolean kept = siblings.contains(value) || maybeSuperseded.contains(value);
-                verdict.require(
+                checks.require(
                         kept && Collections.disjoint(siblings, merge.operation.siblings()),
                         merge.invocation,
                         merge.operation.cart(),
@@ -188,13 +204,13 @@ final class StateInvariants {
             }
     }
 
-    private static void listenerGetsLatest(History history, Verdict verdict) {
+    private static void listenerGetsLatest(History history, Checks checks) {
         for (Event<Contents> end : history.events(Contents.class)) {
             Map<String, String> told = new TreeMap<>();
             for (Event<Told> change : history.events(Told.class))
                 if (change.instance() == end.instance())
                     told.put(change.fact().register(), change.fact().value());
-            told.forEach((register, value) -> verdict.require(
+            told.forEach((register, value) -> checks.require(
                     value.equals(end.fact().registers().get(register)),
                     end,
                     register,
@@ -202,7 +218,7 @@ final class StateInvariants {
         }
     }
 
-    private static void replicationIsTrue(History history, Verdict verdict) {
+    private static void replicationIsTrue(History history, Checks checks) {
         for (Event<Replicated> done : history.events(Replicated.class)) {
             Replicated wait = done.fact();
             Set<String> holders = new TreeSet<>(wait.holders());
@@ -216,7 +232,7 @@ final class StateInvariants {
                                     > hosts(history, wait.result().members());
                         case TWO -> wait.result().count() >= 2;
                     };
-            verdict.require(holds, done, wait.key(), () -> "only " + holders + " have had the key");
+            checks.require(holds, done, wait.key(), () -> "only " + holders + " have had the key");
         }
     }
 
@@ -229,22 +245,22 @@ final class StateInvariants {
                 .count();
     }
 
-    private static void failedMembersBlockNobody(History history, Verdict verdict) {
+    private static void failedMembersBlockNobody(History history, Checks checks) {
         for (Call<Await> wait : history.calls(Await.class)) {
             double end = Math.min(wait.endedAt, wait.invokedAt + wait.operation.timeout());
             if (wait.operation.reach() != Reach.QUORUM && history.isHealthy(wait.invokedAt, end))
-                verdict.require(wait.succeeded(), wait.invocation, wait.operation.key(), wait::outcome);
+                checks.require(wait.succeeded(), wait.invocation, wait.operation.key(), wait::outcome);
         }
     }
 
-    private static void writesDoNotWait(History history, Verdict verdict) {
+    private static void writesDoNotWait(History history, Checks checks) {
         for (Event<Started> start : history.events(Started.class)) {
             if (!history.isOnlyDisturbance(start.at(), RingInvariants.JOIN_SECONDS)) continue;
             for (Call<Append> append : history.calls(Append.class))
                 if (append.caller != start.instance()
                         && append.invokedAt > start.at()
                         && append.invokedAt < start.at() + RingInvariants.JOIN_SECONDS - 1)
-                    verdict.require(
+                    checks.require(
                             append.succeeded() && append.endedAt - append.invokedAt < 1,
                             append.invocation,
                             append.operation.key(),

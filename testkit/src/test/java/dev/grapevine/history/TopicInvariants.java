@@ -27,14 +27,14 @@ final class TopicInvariants {
 
     private TopicInvariants() {}
 
-    private static void noDuplicates(History history, Verdict verdict) {
+    private static void noDuplicates(History history, Checks checks) {
         Set<Arrival> seen = new HashSet<>();
         for (Event<Received> received : history.events(Received.class))
-            verdict.require(
+            checks.require(
                     seen.add(arrival(received)), received, received.fact().message(), () -> "delivered twice");
     }
 
-    private static void fifoOrder(History history, Verdict verdict) {
+    private static void fifoOrder(History history, Checks checks) {
         // A publisher starts again at 1 when it takes a new generation, which stable-generation judges.
         Map<String, Object> runByMessage = new HashMap<>();
         Map<Instance, Object> currentRun = new HashMap<>();
@@ -49,7 +49,7 @@ final class TopicInvariants {
             Object run = runByMessage.get(message.message());
             if (run == null) continue;
             Long before = latest.put(List.of(received.instance(), message.slow(), run), message.sequence());
-            verdict.require(
+            checks.require(
                     before == null || before < message.sequence(),
                     received,
                     message.message(),
@@ -57,7 +57,7 @@ final class TopicInvariants {
         }
     }
 
-    private static void messageOrLossEvent(History history, Verdict verdict) {
+    private static void messageOrLossEvent(History history, Checks checks) {
         Map<Arrival, Double> arrivals = arrivals(history);
         for (Event<Published> published : surviving(history, arrivals))
             for (Instance subscriber : history.running()) {
@@ -65,7 +65,7 @@ final class TopicInvariants {
                 String message = published.fact().message();
                 boolean received = arrivals.containsKey(new Arrival(subscriber, message, false))
                         && arrivals.containsKey(new Arrival(subscriber, message, true));
-                verdict.require(
+                checks.require(
                         received || isReportedLost(history, subscriber, published),
                         published,
                         message,
@@ -73,14 +73,14 @@ final class TopicInvariants {
             }
     }
 
-    private static void retainedReachesNewcomers(History history, Verdict verdict) {
+    private static void retainedReachesNewcomers(History history, Checks checks) {
         Map<Arrival, Double> arrivals = arrivals(history);
         for (Event<Published> published : surviving(history, arrivals))
             for (Instance newcomer : history.running()) {
                 if (newcomer.readyAt <= published.at()
                         || published.fact().topic().equals(TopicWorkload.BRIEF)) continue;
                 String message = published.fact().message();
-                verdict.require(
+                checks.require(
                         arrivals.containsKey(new Arrival(newcomer, message, false))
                                 || isReportedLost(history, newcomer, published),
                         published,
@@ -89,7 +89,7 @@ final class TopicInvariants {
             }
     }
 
-    private static void receiptsAreTrue(History history, Verdict verdict) {
+    private static void receiptsAreTrue(History history, Checks checks) {
         Map<Arrival, Double> arrivals = arrivals(history);
         for (Event<Confirmed> confirmed : history.events(Confirmed.class))
             for (String name : confirmed.fact().live()) {
@@ -105,11 +105,11 @@ final class TopicInvariants {
                         .anyMatch(
                                 instance -> arrivals.getOrDefault(new Arrival(instance, message, false), Instance.NEVER)
                                         <= confirmed.at());
-                verdict.require(received, confirmed, message, () -> name + " has not received the message");
+                checks.require(received, confirmed, message, () -> name + " has not received the message");
             }
     }
 
-    private static void slowListenerDelaysNobody(History history, Verdict verdict) {
+    private static void slowListenerDelaysNobody(History history, Checks checks) {
         Map<Arrival, Double> arrivals = arrivals(history);
         for (Event<Published> publish : history.events(Published.class)) {
             double deadline = publish.at() + PROMPTLY;
@@ -118,7 +118,7 @@ final class TopicInvariants {
                 if (!subscriber.runsThroughout(publish.at(), deadline)) continue;
                 double at = arrivals.getOrDefault(
                         new Arrival(subscriber, publish.fact().message(), false), Instance.NEVER);
-                verdict.require(
+                checks.require(
                         at <= deadline, publish, publish.fact().message(), () -> subscriber + " received it at " + at);
             }
         }

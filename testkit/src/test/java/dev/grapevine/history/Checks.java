@@ -5,10 +5,10 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /** What one invariant found in one history: how often it applied, and its first violation. */
-final class Verdict {
+final class Checks {
     private static final int SLICE_LINES = 30;
 
-    private int checks;
+    private int count;
     private Event<?> witness;
     private String subject;
     private String message;
@@ -19,7 +19,7 @@ final class Verdict {
      * @param subject a text that the relevant lines of the history contain, such as a key
      */
     void require(boolean holds, Event<?> witness, String subject, Supplier<String> message) {
-        checks++;
+        count++;
         if (holds || isViolated()) return;
         this.witness = witness;
         this.subject = subject;
@@ -27,7 +27,7 @@ final class Verdict {
     }
 
     boolean applied() {
-        return checks > 0;
+        return count > 0;
     }
 
     boolean isViolated() {
