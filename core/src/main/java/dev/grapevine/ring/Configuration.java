@@ -15,13 +15,20 @@ import org.jspecify.annotations.Nullable;
  * @param firstEpoch of the cold start or recovery that this configuration descends from
  * @param votersEpoch in which {@code voters} or {@code seats} last changed
  * @param seats the number of voters that the ring should have; a lease takes a majority of it
+ * @param lastLeaver the last member that gave up a seat; empty for none. Its name breaks a tie in a {@link Recovery}
  * @param entries the members that may hold a lease, sorted by name
  */
 record Configuration(
-        long epoch, long firstEpoch, long votersEpoch, int seats, List<Process> voters, List<Entry> entries)
+        long epoch,
+        long firstEpoch,
+        long votersEpoch,
+        int seats,
+        List<Process> voters,
+        String lastLeaver,
+        List<Entry> entries)
         implements Encodable {
     /** The configuration of a node that knows none. */
-    static final Configuration NONE = new Configuration(0, 0, 0, 1, List.of(), List.of());
+    static final Configuration NONE = new Configuration(0, 0, 0, 1, List.of(), "", List.of());
 
     /** Every member renews its lease with every voter, so their number is limited. */
     static final int MAX_SEATS = 25;
@@ -114,6 +121,7 @@ record Configuration(
                 visitedEpoch - f.varint(epoch - votersEpoch, 0, visitedEpoch),
                 f.u8(seats, 1, MAX_SEATS),
                 f.list(voters, MAX_SEATS, 10, Process.PROTOTYPE),
+                f.string(lastLeaver, 0, Member.MAX_NAME_BYTES),
                 f.list(
                         entries,
                         MAX_ENTRIES,

@@ -178,7 +178,7 @@ final class LeaseCoordination implements Coordination {
         fetchIfNewer(poll.epoch(), from, context);
         long highestToken = Math.max(Math.max(configuration.epoch(), recoveryEpoch), context.persistedToken());
         boolean isBusy = lease.reachesQuorum(now) || holder.isLeased() || configuration.epoch() > poll.epoch();
-        if (poll.nextEpoch() == 0) isBusy |= now < recoveryUntilNanos;
+        if (poll.nextEpoch() == 0) isBusy |= now < recoveryUntilNanos || recovery.awaitsSeeds(context);
         else if (poll.nextEpoch() != recoveryEpoch) isBusy |= poll.nextEpoch() <= highestToken;
         if (!isBusy && poll.nextEpoch() > recoveryEpoch) {
             // Under a new id this node is no voter of any earlier configuration, as if it had restarted.

@@ -70,8 +70,22 @@ final class Planner {
         boolean same = seats == current.seats() && Set.copyOf(voters).equals(Set.copyOf(current.voters()));
         return same
                 ? new Configuration(
-                        epoch, current.firstEpoch(), current.votersEpoch(), seats, current.voters(), entries)
-                : new Configuration(epoch, current.firstEpoch(), epoch, seats, voters, entries);
+                        epoch,
+                        current.firstEpoch(),
+                        current.votersEpoch(),
+                        seats,
+                        current.voters(),
+                        current.lastLeaver(),
+                        entries)
+                : new Configuration(epoch, current.firstEpoch(), epoch, seats, voters, lastLeaver(), entries);
+    }
+
+    private String lastLeaver() {
+        for (Process voter : current.voters()) {
+            Report report = reports.get(voter.id());
+            if (report != null && report.isLeaving()) return voter.name();
+        }
+        return current.lastLeaver();
     }
 
     private Entry updated(Entry entry, Report report) {
@@ -109,7 +123,7 @@ final class Planner {
     static Configuration first(long epoch, List<Entry> entries, Function<String, String> zones) {
         List<Process> voters = new ArrayList<>();
         fillSeats(voters, seatsFor(entries), entries, zones);
-        return new Configuration(epoch, epoch, epoch, seatsFor(entries), voters, entries);
+        return new Configuration(epoch, epoch, epoch, seatsFor(entries), voters, "", entries);
     }
 
     private static int seatsFor(List<Entry> entries) {

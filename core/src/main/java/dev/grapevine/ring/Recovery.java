@@ -114,6 +114,10 @@ final class Recovery {
             voters++;
             if (present.contains(voter.name())) presentVoters++;
         }
+        String leaver = current.lastLeaver();
+        if (2 * presentVoters == voters
+                && present.contains(leaver)
+                && current.voters().stream().noneMatch(voter -> voter.name().equals(leaver))) presentVoters++;
         missing.removeAll(present);
         if (present.size() < Configuration.majority(expected))
             return tooFew(Configuration.majority(expected), present.size(), missing);
@@ -150,12 +154,19 @@ final class Recovery {
         for (Live member : members.live()) if (member.ring().expected() > 0) asked.add(member.name());
         blocker = RingProtocol.membershipBlocker(context.node());
         if (blocker.isEmpty()) blocker = blocker(asked, Math.max(expected, members.expected()), members);
+        if (blocker.isEmpty() && awaitsSeeds(context))
+            blocker = "waiting for seeds that may have started the ring already";
         possibleSinceNanos = blocker.isEmpty() ? Math.min(possibleSinceNanos, context.nowNanos()) : Long.MAX_VALUE;
         if (!blocker.isEmpty()) return;
         long ahead = asked.stream()
                 .takeWhile(name -> !name.equals(context.selfName()))
                 .count();
         if (context.nowNanos() - possibleSinceNanos >= (ahead + 1) * STAGGER_NANOS) startPoll(Phase.ASKING, 0, context);
+    }
+
+    /** Returns whether this node knows no configuration, and may have joined only a part of the cluster. */
+    boolean awaitsSeeds(RingContext context) {
+        return current.epoch() == 0 && context.node().isAwaitingSeeds();
     }
 
     private void startPoll(Phase next, long nextEpoch, RingContext context) {

@@ -257,7 +257,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param epoch of the member's configuration
      * @param highestToken the highest epoch that it has seen, persisted or agreed to
      * @param waitMillis until all leases have ended that it or an earlier process of this member may have granted;
-     *     {@link #BUSY} if the member has a quorum or waits for another recovery
+     *     {@link #BUSY} if the member has a quorum, or waits for seeds or another recovery
      */
     record PollReply(
             long pollId, Process process, int weight, int expected, long epoch, long highestToken, int waitMillis)

@@ -126,10 +126,14 @@ final class SeedList {
     void join(List<String> names) {
         List<Seed> parsed = new ArrayList<>();
         for (String name : names) parsed.add(parse(name));
-        int before = seeds.size();
+        long before = configuredCount();
         for (Seed seed : parsed) add(seed);
-        if (expectsSeeds || seeds.size() > before) awaitUntilNanos = context.nowNanos + coldStartTimeoutNanos;
+        if (expectsSeeds || configuredCount() > before) awaitUntilNanos = context.nowNanos + coldStartTimeoutNanos;
         expectsSeeds = false;
+    }
+
+    private long configuredCount() {
+        return seeds.stream().filter(seed -> seed.configured).count();
     }
 
     private Seed parse(String name) {

@@ -27,7 +27,7 @@ class VoterTest {
         List<Entry> entries = List.of(members).stream()
                 .map(member -> new Entry(member, 1, 3, 1, 1))
                 .toList();
-        return new Configuration(epoch, 1, votersEpoch, 3, voters, entries);
+        return new Configuration(epoch, 1, votersEpoch, 3, voters, "", entries);
     }
 
     @BeforeEach

@@ -99,11 +99,23 @@ final class RingInvariants {
         }
     }
 
+    /** Returns whether a cold start waits for silent seeds and says so, or did until a moment ago. */
+    private static boolean awaitsSeeds(History history, double at) {
+        Map<Instance, Boolean> waits = new LinkedHashMap<>();
+        for (Event<Warning> warning : history.events(Warning.class)) {
+            if (warning.at() > at || warning.instance().endedAt < at - RESTART) continue;
+            boolean saysSo = warning.fact().text().contains("waiting for seeds");
+            if (saysSo || warning.at() < at - RESTART) waits.put(warning.instance(), saysSo);
+        }
+        return waits.containsValue(true);
+    }
+
     private static void stoppedRingRestarts(History history, Checks checks) {
         for (Event<ForcedLeaves> forced : history.events(ForcedLeaves.class))
             for (List<Tenure> tenures : byKey(history, LEASED))
                 checks.require(
-                        isOwned(tenures, forced.at() + RESTART, owner -> true),
+                        isOwned(tenures, forced.at() + RESTART, owner -> true)
+                                || awaitsSeeds(history, forced.at() + RESTART),
                         forced,
                         "Warning",
                         () -> "a key still has no owner");
@@ -185,7 +197,11 @@ final class RingInvariants {
                         && warns(history, at);
                 String subject =
                         tenures.isEmpty() ? "Warning" : tenures.getFirst().subject();
-                checks.require(owners == 1 || stopped, moment, subject, () -> subject + " has " + owners + " owners");
+                checks.require(
+                        owners == 1 || stopped || leased && owners == 0 && awaitsSeeds(history, at),
+                        moment,
+                        subject,
+                        () -> subject + " has " + owners + " owners");
             }
     }
 

@@ -288,6 +288,8 @@ class LeaseTest {
 
     @GrapevineTest(nodes = 3, seeds = 3)
     void aRestartedMajorityWaitsOutTheLeaseOfTheSurvivor(SimulatedCluster cluster) {
+        // The default would outlast the lease in any case.
+        cluster.settings(i -> Grapevine.builder("node-" + i).coldStartTimeout(ofMillis(100)));
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         int leader = monitor.leader();
         cluster.partition(leader);

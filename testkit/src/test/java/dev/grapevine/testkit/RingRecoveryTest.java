@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A ring with a quorum at a cold start, and after it has lost a majority of its voters. */
 class RingRecoveryTest {
     private static final Duration RECOVERY = ofSeconds(15);
+    private static final Duration COLD_START_TIMEOUT = ofSeconds(20);
 
     @GrapevineTest(nodes = 5, seeds = 5, joined = false)
     void membersThatStartTogetherOwnKeysAfterOneLease(SimulatedCluster cluster) {
@@ -71,6 +72,26 @@ class RingRecoveryTest {
         cluster.node(1).close();
         monitor.runFor(ofSeconds(10));
         cluster.start(1);
+        monitor.awaitOwners(RECOVERY);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aMemberThatLeftBreaksTheTieWhenItReturns(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
+        cluster.node(2).close();
+        cluster.crash(1);
+        monitor.runFor(ofSeconds(10));
+        cluster.start(2);
+        monitor.awaitOwners(RECOVERY);
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 2, joined = false)
+    void membersThatFindEachOtherFirstStartNoRingOfTheirOwn(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
+        Fault late = cluster.partition(0, 1);
+        monitor.runFor(ofSeconds(15));
+        assertThat(monitor.ring(2).unavailableReason().orElseThrow()).contains("waiting for seeds");
+        late.heal();
         monitor.awaitOwners(RECOVERY);
     }
 
@@ -146,7 +167,7 @@ class RingRecoveryTest {
                 cluster.simulation().setWallOffset(cluster.simulation().hosts().get(i), -86_400_000);
             }
             for (int i = 0; i < 2; i++) cluster.start(i);
-            monitor.awaitOwners(RECOVERY);
+            monitor.awaitOwners(COLD_START_TIMEOUT.plus(RECOVERY));
         }
     }
 }
