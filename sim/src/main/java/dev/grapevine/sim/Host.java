@@ -53,6 +53,7 @@ public final class Host {
     long tickAtNanos = Long.MAX_VALUE;
     long wallClockDueNanos; // by the host's own clock
     long pausedAtNanos;
+    long pausedAtLocalNanos; // on its monotonic clock
     long backlogBytes;
     boolean blocked;
     boolean suspended;

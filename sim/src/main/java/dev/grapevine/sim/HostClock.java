@@ -19,10 +19,15 @@ final class HostClock {
         baseLocalNanos = 0;
     }
 
-    /** Accounts for a system suspend, during which the monotonic clock stops and only the wall clock advances. */
-    void suspendedFor(long nanos) {
-        baseSimNanos += nanos;
-        wallAtStartNanos += nanos;
+    /**
+     * Accounts for a system suspend, during which the monotonic clock stops and only the wall clock advances.
+     *
+     * @param stoppedAtNanos the monotonic clock when the suspend began
+     */
+    void resume(long simNanos, long suspendedNanos, long stoppedAtNanos) {
+        baseSimNanos += suspendedNanos;
+        baseLocalNanos += stoppedAtNanos - localNanos(simNanos); // not 0 if the drift changed meanwhile
+        wallAtStartNanos += suspendedNanos;
     }
 
     /** Sets the drift from now on, in parts per billion; negative is slower. */

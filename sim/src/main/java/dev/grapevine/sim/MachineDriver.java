@@ -95,6 +95,7 @@ final class MachineDriver {
         simulation.hostEvent(host, "pauses");
         host.state = Host.State.PAUSED;
         host.pausedAtNanos = simulation.nowNanos();
+        host.pausedAtLocalNanos = host.clock.localNanos(host.pausedAtNanos);
     }
 
     void resume(Host host) {
@@ -103,7 +104,7 @@ final class MachineDriver {
         host.state = Host.State.RUNNING;
         long now = simulation.nowNanos();
         if (host.suspended) {
-            host.clock.suspendedFor(now - host.pausedAtNanos);
+            host.clock.resume(now, now - host.pausedAtNanos, host.pausedAtLocalNanos);
             host.wallClockDueNanos = 0;
         }
         host.suspended = false;
