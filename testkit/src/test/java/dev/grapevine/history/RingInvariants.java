@@ -1,5 +1,6 @@
 package dev.grapevine.history;
 
+import dev.grapevine.history.Cluster.DeclaredFailed;
 import dev.grapevine.history.Cluster.Killed;
 import dev.grapevine.history.Cluster.Leave;
 import dev.grapevine.history.Cluster.Started;
@@ -32,6 +33,7 @@ final class RingInvariants {
 
     private static final double LEAVE_HANDOFF = 0.5;
     private static final double JOIN_HANDOFF = 1;
+    private static final double AFTER_DETECTION = 0.5;
     private static final double RESTART = 15;
 
     private static final List<String> LEASED = List.of(RingWorkload.LEASED);
@@ -122,10 +124,32 @@ final class RingInvariants {
     }
 
     private static void crashFailover(History history, Checks checks) {
-        for (List<Tenure> tenures : byKey(history, PROMPT))
-            for (Event<Killed> kill : history.events(Killed.class))
-                if (history.isOnlyDisturbance(kill.at(), CRASH_FAILOVER))
-                    requireShortGaps(checks, tenures, kill.at(), CRASH_FAILOVER, CRASH_FAILOVER);
+        for (Event<Killed> kill : history.events(Killed.class)) {
+            requireFailover(history, checks, LEASED, kill, CRASH_FAILOVER);
+            requireFailover(
+                    history,
+                    checks,
+                    OPEN,
+                    kill,
+                    Math.max(CRASH_FAILOVER, detectionSeconds(history, kill) + AFTER_DETECTION));
+        }
+    }
+
+    private static void requireFailover(
+            History history, Checks checks, List<String> rings, Event<Killed> kill, double seconds) {
+        if (!history.isOnlyDisturbance(kill.at(), seconds)) return;
+        for (List<Tenure> tenures : byKey(history, rings))
+            requireShortGaps(checks, tenures, kill.at(), seconds, seconds);
+    }
+
+    /** Returns when the last member declared the victim failed, within the settling time; 0 if none did. */
+    private static double detectionSeconds(History history, Event<Killed> kill) {
+        return history.events(DeclaredFailed.class).stream()
+                .filter(declared -> declared.fact().member().equals(kill.instance().name))
+                .mapToDouble(declared -> declared.at() - kill.at())
+                .filter(seconds -> seconds >= 0 && seconds < History.SETTLING)
+                .max()
+                .orElse(0);
     }
 
     private static void leaveHandoff(History history, Checks checks) {
