@@ -130,6 +130,12 @@ final class StabilityTracker {
                 : write;
     }
 
+    /** Returns this node's last write. It may not be visible yet, while another writer's large value is on its way. */
+    private long lastVersion(Origin origin) {
+        OriginLog log = store.logs.get(origin);
+        return log == null ? 0 : log.complete;
+    }
+
     // ---- new watches ----
 
     /** Registers a wait; see {@link StateCommand.AwaitReplication}. */
@@ -137,7 +143,7 @@ final class StabilityTracker {
         LocalWrite write = current(awaited);
         if (!origins.contains(write.origin()))
             throw new IllegalArgumentException("only the node that made a write can wait for its replication");
-        if (write.version() > store.visibleVersion(write.origin()))
+        if (write.version() > lastVersion(write.origin()))
             throw new IllegalArgumentException("unknown write: version " + write.version());
         if (members > view.size())
             throw new IllegalArgumentException(
@@ -174,7 +180,7 @@ final class StabilityTracker {
             unreplicated.pollLast();
             sinceNanos = last.nanos();
         }
-        unreplicated.addLast(new UnreplicatedWrite(origin, store.visibleVersion(origin), sinceNanos));
+        unreplicated.addLast(new UnreplicatedWrite(origin, lastVersion(origin), sinceNanos));
         if (unreplicated.size() > MAX_UNREPLICATED) unreplicated.pollFirst();
         onAdvanced();
         if (isTracking()) scheduleGossip();
@@ -237,7 +243,7 @@ final class StabilityTracker {
                 .removeIf(watch -> watch.isLocal()
                         && watch.agreement != 0
                         && (watch.agreement != hash || view.isFull(watch.acks)));
-        long version = store.visibleVersion(replica.sharedOrigin);
+        long version = lastVersion(replica.sharedOrigin);
         if (hash == 0 || version == 0) return;
         if (watches.values().stream().noneMatch(watch -> watch.isLocal() && watch.agreement != 0))
             add(VersionVector.of(replica.sharedOrigin, version), hash);
@@ -437,7 +443,7 @@ final class StabilityTracker {
     /** A member that has just arrived is not known to have the writes that all earlier ones confirmed. */
     private void trackWritesForArrivals() {
         for (Origin origin : origins) {
-            long version = store.visibleVersion(origin);
+            long version = lastVersion(origin);
             if (version > 0
                     && unreplicated.stream().noneMatch(write -> write.origin().equals(origin)))
                 unreplicated.addLast(new UnreplicatedWrite(origin, version, replica.nowNanos));
@@ -527,7 +533,7 @@ final class StabilityTracker {
         upToDate.set(0, view.size());
         for (Origin origin : origins)
             if (unreplicated.stream().anyMatch(write -> write.origin().equals(origin)))
-                upToDate.and(membersWith(origin, store.visibleVersion(origin)));
+                upToDate.and(membersWith(origin, lastVersion(origin)));
         // Writes older than the first request were not tracked until then, so their age does not count.
         long sinceNanos = Math.max(oldest.nanos(), trackSinceNanos);
         return new Convergence(upToDate.cardinality(), view.size(), Math.max(1, replica.nowNanos - sinceNanos));

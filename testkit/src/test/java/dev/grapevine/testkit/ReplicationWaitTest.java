@@ -111,4 +111,13 @@ class ReplicationWaitTest {
                 Duration.ofSeconds(20),
                 () -> cluster.node(0).state().status().convergence().upToDate() == 3);
     }
+
+    @GrapevineTest(nodes = 2, seeds = 2)
+    void aWriteCanBeAwaitedWhileAnEarlierOneIsBeingReplacedByALargeValue(SimulatedCluster cluster) {
+        cluster.node(0).state().lwwMap("m").put("k", "small").join().replicatedToAll().join();
+        cluster.node(1).state().lwwMap("m").put("k", new byte[3_000_000]).join();
+        cluster.node(0).state().lwwMap("m").put("k", "concurrent").join();
+        cluster.runFor(Duration.ofMillis(500));
+        cluster.node(0).state().lwwMap("m").put("other", "v").join().replicatedToAll().join();
+    }
 }
