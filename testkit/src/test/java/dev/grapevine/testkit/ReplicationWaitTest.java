@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Grapevine;
+import dev.grapevine.MultiValueMap;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -113,11 +114,22 @@ class ReplicationWaitTest {
     }
 
     @GrapevineTest(nodes = 2, seeds = 2)
-    void aWriteCanBeAwaitedWhileAnEarlierOneIsBeingReplacedByALargeValue(SimulatedCluster cluster) {
-        cluster.node(0).state().lwwMap("m").put("k", "small").join().replicatedToAll().join();
-        cluster.node(1).state().lwwMap("m").put("k", new byte[3_000_000]).join();
-        cluster.node(0).state().lwwMap("m").put("k", "concurrent").join();
+    void aWriteCanBeAwaitedWhileAnEarlierOneWaitsForALargeSibling(SimulatedCluster cluster) {
+        MultiValueMap carts = cluster.node(0).state().multiValueMap("carts");
+        MultiValueMap.Read before = carts.get("k");
+        cluster.node(1)
+                .state()
+                .multiValueMap("carts")
+                .put("k", new byte[3_000_000])
+                .join();
         cluster.runFor(Duration.ofMillis(500));
-        cluster.node(0).state().lwwMap("m").put("other", "v").join().replicatedToAll().join();
+        carts.put("k", "concurrent", before).join();
+        cluster.node(0)
+                .state()
+                .lwwMap("m")
+                .put("other", "v")
+                .join()
+                .replicatedToAll()
+                .join();
     }
 }
