@@ -31,6 +31,12 @@ class GuaranteesTest {
                 .isEmpty();
     }
 
+    /** This seed awaited a write while a pending large value held back the writer's visible version. */
+    @Test
+    void aWriteCanBeAwaitedBeforeEarlierOnesAreVisible() {
+        assertThat(Outcome.of(312368481887L, false).violations()).isEmpty();
+    }
+
     @Test
     void aSeedAlwaysGivesTheSameHistory() {
         assertThat(history(3)).isEqualTo(history(3));

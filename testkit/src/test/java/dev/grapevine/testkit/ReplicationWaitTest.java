@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Grapevine;
-import dev.grapevine.MultiValueMap;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -111,25 +110,5 @@ class ReplicationWaitTest {
                 "all have it",
                 Duration.ofSeconds(20),
                 () -> cluster.node(0).state().status().convergence().upToDate() == 3);
-    }
-
-    @GrapevineTest(nodes = 2, seeds = 2)
-    void aWriteCanBeAwaitedWhileAnEarlierOneWaitsForALargeSibling(SimulatedCluster cluster) {
-        MultiValueMap carts = cluster.node(0).state().multiValueMap("carts");
-        MultiValueMap.Read before = carts.get("k");
-        cluster.node(1)
-                .state()
-                .multiValueMap("carts")
-                .put("k", new byte[3_000_000])
-                .join();
-        cluster.runFor(Duration.ofMillis(500));
-        carts.put("k", "concurrent", before).join();
-        cluster.node(0)
-                .state()
-                .lwwMap("m")
-                .put("other", "v")
-                .join()
-                .replicatedToAll()
-                .join();
     }
 }
