@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At a cold start nobody is in sync. A node then needs the data of every live member, and no sign of an older
  * cluster: no seed is still awaited, nobody knows of an in-sync member that may return, and most members have responded.
+ * A newcomer that ran beside an in-sync member may have completed its own sync since it last responded, so it counts as
+ * such a sign until it responds again.
  */
 public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private static final int REQUIRED_RESPONSES = 3;
@@ -53,6 +55,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private final Predicate<ProtocolRange> contains;
     private final List<Wait> waits = new ArrayList<>();
     private final Set<Identity> inSyncMembers = new LinkedHashSet<>(); // including failed ones
+    private final Map<Address, Identity> possiblyInSync = new LinkedHashMap<>(); // they ran beside an in-sync member
     private final Set<Address> asked = new LinkedHashSet<>(); // in the current poll interval
     private Set<Address> unanswered = Set.of(); // in the previous one; never iterated
     private boolean isInSync;
@@ -93,6 +96,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             }
             case Input.Received(Address from, Request(boolean byStream)) -> {
                 start(context);
+                removeEndedMembers(context);
                 Response response = response(context);
                 effects.add(new Effect.Send<>(
                         from, response, byStream || response.sizeBytes() > context.maxDatagramBytes()));
@@ -137,7 +141,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         Member self = context.self();
         List<Identity> known =
                 isInSync ? List.of(new Identity(self.name(), self.generation())) : List.copyOf(inSyncMembers);
-        return new Response(isInSync, known, localRanges.get());
+        return new Response(isInSync, known, !possiblyInSync.isEmpty(), localRanges.get());
     }
 
     private void onMemberChanged(MemberChanged change, ProtocolContext context) {
@@ -150,6 +154,11 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         if (before == null || member.isLive() && member.generation() == before.generation()) return;
         for (Wait wait : waits) wait.targets.remove(before.address()); // what only it had may be lost
         asked.remove(before.address());
+        if (before.isLive() && !inSyncMembers.isEmpty()) addPossiblyInSync(before);
+    }
+
+    private void addPossiblyInSync(Member member) {
+        possiblyInSync.put(member.address(), new Identity(member.name(), member.generation()));
     }
 
     private void onResponse(Address from, Response response, ProtocolContext context) {
@@ -159,6 +168,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         for (Identity identity : response.inSync())
             if (!isInSync && inSyncMembers.size() < SyncMessage.MAX_IN_SYNC && !hasEnded(identity, context))
                 inSyncMembers.add(identity);
+        if (inSyncMembers.isEmpty() && response.inSync().isEmpty()) possiblyInSync.remove(from);
+        boolean knowsInSyncMember = !response.inSync().isEmpty() || response.knowsPossiblyInSyncMember();
         Set<Long> sources = new HashSet<>();
         for (ProtocolRange range : response.ranges()) sources.add(range.range().source());
         for (Wait wait : waits) {
@@ -168,8 +179,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             boolean isNew = before == null || response.isInSync() && !before.isInSync;
             List<ProtocolRange> missing = isNew || before == null ? new ArrayList<>(response.ranges()) : before.missing;
             missing.removeIf(range -> !sources.contains(range.range().source())); // expired meanwhile
-            wait.targets.put(
-                    from, new Target(response.isInSync(), !response.inSync().isEmpty(), missing));
+            wait.targets.put(from, new Target(response.isInSync(), knowsInSyncMember, missing));
         }
     }
 
@@ -183,12 +193,20 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                         || context.snapshot().livePeers().contains(member.address()));
     }
 
+    private void removeEndedMembers(ProtocolContext context) {
+        if (inSyncMembers.removeIf(identity -> hasEnded(identity, context)) && inSyncMembers.isEmpty())
+            for (Member member : context.freshSnapshot().members())
+                if (member.isLive() && !member.name().equals(context.self().name())) addPossiblyInSync(member);
+        possiblyInSync.values().removeIf(identity -> hasEnded(identity, context));
+    }
+
     private void check(ProtocolContext context, List<Effect<SyncMessage>> effects) {
-        inSyncMembers.removeIf(identity -> hasEnded(identity, context));
+        removeEndedMembers(context);
         waits.removeIf(wait -> tryFinish(wait, context, effects));
         if (isInSync) {
             waits.removeIf(wait -> wait.id == NO_COMMAND);
             inSyncMembers.clear();
+            possiblyInSync.clear();
         }
         if (waits.isEmpty()) {
             asked.clear();
@@ -223,6 +241,11 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             Member member = context.member(identity.name());
             if (member != null && member.isLive()) ask(member.address(), effects);
         }
+        if (inSyncMembers.isEmpty())
+            possiblyInSync.forEach((address, identity) -> {
+                Member member = context.member(identity.name());
+                if (member != null && member.isLive() && asked.size() < MAX_ALL_TO_ALL) ask(address, effects);
+            });
         if (!lacksResponses && inSyncMembers.isEmpty() && mayAskAll(context))
             for (Address peer : context.snapshot().livePeers()) if (!hasResponded(peer)) ask(peer, effects);
     }
@@ -293,7 +316,9 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
 
     /** Describes why this may not be a cold start although no live member is in sync; null if nothing suggests it. */
     private @Nullable String signOfOlderCluster(Wait wait, ProtocolContext context) {
-        if (!inSyncMembers.isEmpty() || wait.targets.values().stream().anyMatch(Target::knowsInSyncMember))
+        if (!inSyncMembers.isEmpty()
+                || !possiblyInSync.isEmpty()
+                || wait.targets.values().stream().anyMatch(Target::knowsInSyncMember))
             return "no member that is in sync can be reached";
         if (context.isAwaitingSeeds()) return "no member is in sync yet, and some seeds have not responded";
         long addresses = context.freshSnapshot().members().stream()

@@ -20,8 +20,11 @@ sealed interface SyncMessage extends Encodable {
      *
      * @param isInSync whether the sender has completed its own initial sync
      * @param inSync the members that it knows to be in sync, even unreachable ones; only itself if it is one
+     * @param knowsPossiblyInSyncMember whether it waits for a newcomer that may have completed its sync meanwhile
      */
-    record Response(boolean isInSync, List<Identity> inSync, List<ProtocolRange> ranges) implements SyncMessage {}
+    record Response(
+            boolean isInSync, List<Identity> inSync, boolean knowsPossiblyInSyncMember, List<ProtocolRange> ranges)
+            implements SyncMessage {}
 
     /** One process of a member. */
     record Identity(String name, long generation) {
@@ -49,7 +52,7 @@ sealed interface SyncMessage extends Encodable {
     /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<SyncMessage> ALL =
-                List.of(new Request(false), new Response(false, List.of(), List.of()));
+                List.of(new Request(false), new Response(false, List.of(), false, List.of()));
 
         private Examples() {}
     }
@@ -58,10 +61,11 @@ sealed interface SyncMessage extends Encodable {
     default SyncMessage visitFields(Fields f) {
         return switch (f.typeTag(this, Examples.ALL)) {
             case Request(boolean byStream) -> new Request(f.flag(byStream));
-            case Response(boolean isInSync, List<Identity> inSync, List<ProtocolRange> ranges) ->
+            case Response(boolean isInSync, List<Identity> inSync, boolean knowsPossibly, List<ProtocolRange> ranges) ->
                 new Response(
                         f.flag(isInSync),
                         f.list(inSync, MAX_IN_SYNC, 3, Identity.PROTOTYPE, Identity::visitFields),
+                        f.flag(knowsPossibly),
                         f.list(ranges, Integer.MAX_VALUE, 11, ProtocolRange.PROTOTYPE, ProtocolRange::visitFields));
         };
     }

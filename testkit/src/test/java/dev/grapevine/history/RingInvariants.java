@@ -142,12 +142,19 @@ final class RingInvariants {
             requireShortGaps(checks, tenures, kill.at(), seconds, seconds);
     }
 
-    /** Returns when the last member declared the victim failed, within the settling time; 0 if none did. */
+    /** Returns when the last member declared the killed process failed; 0 if none did. */
     private static double detectionSeconds(History history, Event<Killed> kill) {
+        String victim = kill.instance().name;
+        double restartedAt = history.events(Started.class).stream()
+                .filter(start ->
+                        start.at() >= kill.at() && start.instance().name.equals(victim))
+                .mapToDouble(Event::at)
+                .min()
+                .orElse(Instance.NEVER);
         return history.events(DeclaredFailed.class).stream()
-                .filter(declared -> declared.fact().member().equals(kill.instance().name))
+                .filter(declared -> declared.fact().member().equals(victim))
+                .filter(declared -> declared.at() >= kill.at() && declared.at() < restartedAt)
                 .mapToDouble(declared -> declared.at() - kill.at())
-                .filter(seconds -> seconds >= 0 && seconds < History.SETTLING)
                 .max()
                 .orElse(0);
     }

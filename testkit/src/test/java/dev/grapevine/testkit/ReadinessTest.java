@@ -139,6 +139,24 @@ class ReadinessTest {
         cluster.nodes().stream().map(node -> node.initialSync(limit)).toList().forEach(cluster::await);
     }
 
+    @GrapevineTest(nodes = 1, seeds = 3)
+    void aNewcomerWaitsForAnotherThatMayHaveBecomeReadyBeforeItWasPartitioned(SimulatedCluster cluster) {
+        fill(cluster);
+        CompletableFuture<Integer> first = keysWhenReady(cluster.add());
+        while (keys(cluster.node(1)) < KEYS * 3 / 4) cluster.runFor(Duration.ofMillis(5));
+        CompletableFuture<Integer> second = keysWhenReady(cluster.add());
+        first.join();
+        assertThat(second).isNotDone();
+        Fault split = cluster.partition(1);
+        cluster.crash(0);
+        cluster.runFor(Duration.ofMillis(100));
+        CompletableFuture<Integer> restarted = keysWhenReady(cluster.start(0));
+        cluster.runFor(Duration.ofMinutes(1));
+        assertThat(List.of(second, restarted)).noneMatch(CompletableFuture::isDone);
+        split.heal();
+        assertThat(List.of(second.join(), restarted.join())).containsOnly(KEYS);
+    }
+
     @GrapevineTest(nodes = 1, seeds = 2)
     void aNewcomerStopsWaitingForAMemberWhoseProcessHasEnded(SimulatedCluster cluster) {
         cluster.node(0).state().lwwMap("m").put("k", new byte[5_000_000]).join();
