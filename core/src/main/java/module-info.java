@@ -7,6 +7,7 @@ module dev.grapevine.core {
     exports dev.grapevine.coordinates;
     exports dev.grapevine.core;
     exports dev.grapevine.membership;
+    exports dev.grapevine.transport;
     exports dev.grapevine.rumor to
             dev.grapevine,
             dev.grapevine.testkit,

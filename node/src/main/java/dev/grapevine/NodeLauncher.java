@@ -19,6 +19,7 @@ import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.transport.TransportSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -103,7 +104,8 @@ final class NodeLauncher {
                 membership,
                 new RumorSettings(periodNanos, config.fanout, config.gossipMode, false),
                 store == null ? List.of() : store.addresses(),
-                config.protocolsFor(binding.heapBytes()).withPersistState(store != null)));
+                config.protocolsFor(binding.heapBytes()).withPersistState(store != null),
+                TransportSettings.DEFAULT));
     }
 
     private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {

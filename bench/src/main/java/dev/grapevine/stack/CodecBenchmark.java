@@ -12,6 +12,7 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.swim.Message;
 import dev.grapevine.swim.Message.Update;
+import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Wire;
@@ -78,7 +79,8 @@ public class CodecBenchmark {
                         membership,
                         new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                         List.of(),
-                        ProtocolSettings.DEFAULT),
+                        ProtocolSettings.DEFAULT,
+                        TransportSettings.DEFAULT),
                 RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
                         .create(1));
     }

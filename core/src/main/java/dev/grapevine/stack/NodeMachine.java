@@ -28,6 +28,7 @@ import dev.grapevine.swim.Message;
 import dev.grapevine.swim.Route;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicProtocol;
+import dev.grapevine.transport.PathStatus;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
@@ -570,6 +571,11 @@ public final class NodeMachine implements Machine {
     /** Returns the number of packets dropped for this reason. */
     public long badPackets(Reason reason) {
         return sessions.badPackets(reason);
+    }
+
+    /** Returns the paths to live members that are {@linkplain PathStatus#isDegraded degraded}. */
+    public List<PathStatus> degradedPaths() {
+        return List.of();
     }
 
     /** Returns the number of valid packets since the start. */

@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,8 @@ public record NodeSettings(
         MembershipSettings membership,
         RumorSettings rumors,
         List<Address> knownPeers,
-        ProtocolSettings protocols) {
+        ProtocolSettings protocols,
+        TransportSettings transport) {
     public NodeSettings {
         knownPeers = List.copyOf(knownPeers);
     }
@@ -39,6 +41,17 @@ public record NodeSettings(
     /** Returns a copy with different rumor settings. */
     public NodeSettings withRumors(RumorSettings rumors) {
         return new NodeSettings(
-                cluster, name, generation, address, tags, keys, secret, membership, rumors, knownPeers, protocols);
+                cluster,
+                name,
+                generation,
+                address,
+                tags,
+                keys,
+                secret,
+                membership,
+                rumors,
+                knownPeers,
+                protocols,
+                transport);
     }
 }

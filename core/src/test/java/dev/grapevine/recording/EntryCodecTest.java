@@ -24,6 +24,7 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;
 import java.io.ByteArrayOutputStream;
@@ -273,7 +274,8 @@ class EntryCodecTest {
                 MembershipSettings.of(Profile.WAN),
                 new RumorSettings(5, 2, GossipMode.PULL, true),
                 List.of(V6),
-                ProtocolSettings.DEFAULT);
+                ProtocolSettings.DEFAULT,
+                TransportSettings.DEFAULT);
         Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, EntryEncoder.settings(original));
         NodeSettings decoded = EntryDecoder.settings(header, NodeSettings.class, KeyFinder.among(List.of(key)));
         assertThat(decoded.keys().fingerprints()).isEqualTo(original.keys().fingerprints());

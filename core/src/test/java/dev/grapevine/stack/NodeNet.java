@@ -16,6 +16,7 @@ import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -84,7 +85,8 @@ class NodeNet {
                 membership,
                 new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                 List.of(),
-                ProtocolSettings.DEFAULT);
+                ProtocolSettings.DEFAULT,
+                TransportSettings.DEFAULT);
     }
 
     /** Called when a node sends a packet over UDP or TCP. */

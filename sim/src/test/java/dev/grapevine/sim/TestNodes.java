@@ -10,6 +10,7 @@ import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,8 @@ final class TestNodes {
                 membership,
                 new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                 List.of(),
-                ProtocolSettings.DEFAULT);
+                ProtocolSettings.DEFAULT,
+                TransportSettings.DEFAULT);
         return new NodeMachine(settings, start.random());
     }
 }

@@ -18,6 +18,7 @@ import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.Membership;
+import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -72,7 +73,8 @@ final class NodeFactory implements MachineFactory {
                 settings,
                 rumors,
                 knownPeers instanceof NodeEvent.KnownPeersChanged(List<Address> addresses) ? addresses : List.of(),
-                protocolSettings);
+                protocolSettings,
+                TransportSettings.DEFAULT);
         return new NodeMachine(node, start.random(), this::intern);
     }
 
