@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Machine;
 import dev.grapevine.stack.NodeSettings;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -13,6 +14,11 @@ import java.util.function.Supplier;
 public interface Binding extends AutoCloseable {
     /** Returns the bound address. */
     Address address();
+
+    /** Returns all bound addresses, starting with {@link #address}: a simulated host may have one of each family. */
+    default List<Address> addresses() {
+        return List.of(address());
+    }
 
     /** Returns whether time, network and listeners are simulated. */
     boolean isSimulated();

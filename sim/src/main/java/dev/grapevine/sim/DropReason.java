@@ -15,5 +15,9 @@ public enum DropReason {
     /** The sender exceeded its bandwidth and its queue overflowed. */
     SENDER_QUEUE_FULL,
     /** The receiver was paused or slow, and its socket buffer overflowed. */
-    RECEIVE_BUFFER_FULL
+    RECEIVE_BUFFER_FULL,
+    /** The sender has no address of the destination's family. */
+    NO_ROUTE,
+    /** The datagram was sent to a translated port, and the NAT has no flow for its sender. */
+    NO_NAT_FLOW
 }

@@ -5,6 +5,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,16 @@ public final class Host {
     final ArrayDeque<Packet> blockedInbound = new ArrayDeque<>();
     final Map<Long, TcpEndpoint> streams = new HashMap<>(); // looked up by id; iterated only in the order of ids
     Address address;
+
+    /** The address of the other family, on a dual-stack host. */
+    @Nullable
+    Address secondAddress;
+
+    /** The port mapping in front of the host, if any. */
+    @Nullable
+    Nat nat;
+
+    boolean hasSidecar;
     State state = State.WAITING;
 
     @Nullable
@@ -86,6 +97,26 @@ public final class Host {
     /** Returns the current address of this host. */
     public Address address() {
         return address;
+    }
+
+    /** Returns all current addresses of this host, one per family, starting with {@link #address}. */
+    public List<Address> addresses() {
+        return secondAddress == null ? List.of(address) : List.of(address, secondAddress);
+    }
+
+    /** Returns whether this host and another have an address family in common. */
+    public boolean sharesFamilyWith(Host other) {
+        return secondAddress != null || other.sourceFor(address) != null;
+    }
+
+    /** Returns this host's address in the family of {@code destination}, or null if it has none. */
+    @Nullable
+    Address sourceFor(Address destination) {
+        return address.v6() == destination.v6() ? address : secondAddress;
+    }
+
+    boolean hasAddress(Address candidate) {
+        return address.equals(candidate) || candidate.equals(secondAddress);
     }
 
     /** Returns the current state of the host's machine. */

@@ -10,10 +10,14 @@ import java.util.Set;
 
 /** The simulated network: links, partitions and DNS records. A change applies to packets sent after it. */
 public final class Network {
+    private record Block(Partition paths, Partition.Scope scope) {}
+
+    private record MtuLimit(Partition paths, int bytes) {}
+
     private Link link = Link.LAN;
     private final Map<Long, Link> linkOverrides = new HashMap<>(); // looked up, never iterated
-    private final List<Partition> partitions = new ArrayList<>();
-    private final List<Partition.Scope> scopes = new ArrayList<>();
+    private final List<Block> blocks = new ArrayList<>();
+    private final List<MtuLimit> mtuLimits = new ArrayList<>();
     private final Set<Long> inBurst = new HashSet<>(); // looked up, never iterated
     private final Map<String, List<Address>> dnsRecords = new HashMap<>(); // looked up, never iterated
     private long resolveNanos = 1_000_000;
@@ -44,25 +48,34 @@ public final class Network {
 
     /** Starts a partition that affects only the given transports. */
     public Network partition(Partition partition, Partition.Scope scope) {
-        partitions.add(partition);
-        scopes.add(scope);
+        blocks.add(new Block(partition, scope));
         return this;
     }
 
-    /** Heals a partition. */
+    /**
+     * Drops larger datagrams on the paths that {@code paths} would block, until {@link #heal(Partition)}. TCP adapts its
+     * segment size and is not affected.
+     *
+     * @param bytes the largest UDP payload that passes, {@code 64..65507}
+     */
+    public Network limitMtu(Partition paths, int bytes) {
+        if (bytes < 64 || bytes > 65_507) throw new IllegalArgumentException("bytes must be in 64..65507: " + bytes);
+        mtuLimits.add(new MtuLimit(paths, bytes));
+        return this;
+    }
+
+    /** Heals the partition or MTU limit that was started with this very object. */
+    @SuppressWarnings("ReferenceEquality") // equal partitions are separate faults, which end at different times
     public Network heal(Partition partition) {
-        for (int i = partitions.size() - 1; i >= 0; i--) {
-            if (!partitions.get(i).equals(partition)) continue;
-            partitions.remove(i);
-            scopes.remove(i);
-        }
+        blocks.removeIf(block -> block.paths() == partition);
+        mtuLimits.removeIf(limit -> limit.paths() == partition);
         return this;
     }
 
-    /** Heals all partitions. */
+    /** Heals all partitions and MTU limits. */
     public Network heal() {
-        partitions.clear();
-        scopes.clear();
+        blocks.clear();
+        mtuLimits.clear();
         return this;
     }
 
@@ -81,17 +94,39 @@ public final class Network {
 
     /** Returns whether any partition is in effect. */
     public boolean isPartitioned() {
-        return !partitions.isEmpty();
+        return !blocks.isEmpty();
     }
 
     /** Returns whether a UDP datagram, or a TCP segment if {@code datagram} is false, can pass at the given time. */
     public boolean isReachable(Host from, Host to, boolean datagram, long nowNanos) {
-        for (int i = 0; i < partitions.size(); i++) {
-            Partition.Scope scope = scopes.get(i);
-            if (scope == (datagram ? Partition.Scope.TCP : Partition.Scope.UDP)) continue;
-            if (partitions.get(i).blocks(from.index, to.index, nowNanos)) return false;
+        for (int i = 0; i < blocks.size(); i++) {
+            Block block = blocks.get(i);
+            boolean applies =
+                    block.scope() == Partition.Scope.ALL || datagram == (block.scope() == Partition.Scope.UDP);
+            if (applies && block.paths().blocks(from.index, to.index, nowNanos)) return false;
         }
         return true;
+    }
+
+    /** Returns the largest UDP payload that passes from one host to another at the given time. */
+    public int mtuBytes(Host from, Host to, long nowNanos) {
+        int bytes = linkBetween(from, to).mtuBytes();
+        for (int i = 0; i < mtuLimits.size(); i++) {
+            MtuLimit limit = mtuLimits.get(i);
+            if (limit.paths().blocks(from.index, to.index, nowNanos)) bytes = Math.min(bytes, limit.bytes());
+        }
+        return bytes;
+    }
+
+    /** Returns whether a TCP segment is answered with a reset. One that is also dropped on its way is not. */
+    boolean rejectsTcp(Host from, Host to, long nowNanos) {
+        boolean rejected = false;
+        for (Block block : blocks) {
+            if (block.scope() == Partition.Scope.UDP || !block.paths().blocks(from.index, to.index, nowNanos)) continue;
+            if (block.scope() != Partition.Scope.TCP_REJECTED) return false;
+            rejected = true;
+        }
+        return rejected;
     }
 
     long resolveNanos() {

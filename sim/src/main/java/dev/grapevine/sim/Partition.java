@@ -10,8 +10,10 @@ public sealed interface Partition {
         ALL,
         /** UDP only, as with a firewall that opens only the TCP port. */
         UDP,
-        /** TCP only. */
-        TCP
+        /** TCP only; segments are dropped, so connections time out. */
+        TCP,
+        /** TCP only; a firewall answers each segment with a reset, so connections fail at once. */
+        TCP_REJECTED
     }
 
     /** Returns whether a packet from host {@code from} to host {@code to} is blocked at {@code nowNanos}. */
@@ -34,6 +36,30 @@ public sealed interface Partition {
         @Override
         public boolean blocks(int from, int to, long nowNanos) {
             return senders.get(from) && receivers.get(to);
+        }
+    }
+
+    /** Blocks all packets to and from these hosts, also between them, like a firewall on each. */
+    record Around(BitSet hosts) implements Partition {
+        @Override
+        public boolean blocks(int from, int to, long nowNanos) {
+            return hosts.get(from) || hosts.get(to);
+        }
+    }
+
+    /** Blocks packets between any two hosts, including hosts that are added later. */
+    record Everywhere() implements Partition {
+        @Override
+        public boolean blocks(int from, int to, long nowNanos) {
+            return true;
+        }
+    }
+
+    /** Blocks packets between two hosts, in both directions. Both still reach all others. */
+    record Pair(int first, int second) implements Partition {
+        @Override
+        public boolean blocks(int from, int to, long nowNanos) {
+            return from == first && to == second || from == second && to == first;
         }
     }
 

@@ -61,7 +61,7 @@ public final class Simulation {
 
     /** Adds a host with its own address in 10.0.0.0/8, port 7946. Its machine starts now. */
     public Host add(MachineFactory factory) {
-        return add(Address.ipv4(0x0A00_0001 + hosts.size(), 7946), factory);
+        return add(IpStack.IPV4.addresses(hosts.size()).getFirst(), factory);
     }
 
     /**
@@ -323,22 +323,73 @@ public final class Simulation {
 
     /** Changes a host's address. Packets in flight to the old address are lost unless another host has taken it. */
     public void move(Host host, Address address) {
-        Host other = byAddress.get(address);
-        if (other != null && other != host) throw new IllegalArgumentException(address + " belongs to " + other);
-        hostEvent(host, "moves to " + address);
-        byAddress.remove(host.address);
-        byAddress.put(address, host);
-        host.address = address;
+        move(host, List.of(address));
+    }
+
+    /**
+     * Replaces a host's addresses, for example with those of an {@link IpStack}.
+     *
+     * @param addresses one address, or one of each family
+     * @throws IllegalArgumentException if there are more, or if another host has one of them
+     */
+    public void move(Host host, List<Address> addresses) {
+        boolean isDual = addresses.size() == 2
+                && addresses.getFirst().v6() != addresses.getLast().v6();
+        if (addresses.size() != 1 && !isDual)
+            throw new IllegalArgumentException("a host has one address, or one of each family: " + addresses);
+        for (Address address : addresses) {
+            Host other = byAddress.get(address);
+            if (other != null && other != host) throw new IllegalArgumentException(address + " belongs to " + other);
+        }
+        hostEvent(host, "moves to " + addresses.getFirst() + (isDual ? " and " + addresses.getLast() : ""));
+        for (Address address : host.addresses()) byAddress.remove(address);
+        assign(host, addresses);
     }
 
     /** Swaps the addresses of two hosts, so that each receives the other's packets. */
     public void swapAddresses(Host first, Host other) {
         hostEvent(first, "swaps addresses with " + other);
-        Address address = first.address;
-        first.address = other.address;
-        other.address = address;
-        byAddress.put(first.address, first);
-        byAddress.put(other.address, other);
+        List<Address> addresses = first.addresses();
+        assign(first, other.addresses());
+        assign(other, addresses);
+    }
+
+    private void assign(Host host, List<Address> addresses) {
+        host.address = addresses.getFirst();
+        host.secondAddress = addresses.size() == 2 ? addresses.getLast() : null;
+        for (Address address : addresses) byAddress.put(address, host);
+    }
+
+    /**
+     * Puts a TCP proxy in front of a host, as a service mesh does. It accepts connections even while the process is
+     * down, and passes one on only when the client has sent its first bytes. The machine sees the proxy's loopback
+     * address as the source. UDP bypasses the proxy.
+     */
+    public void addSidecar(Host host) {
+        hostEvent(host, "gets a sidecar");
+        host.hasSidecar = true;
+    }
+
+    /** Ends {@link #addSidecar} for new connections. */
+    public void removeSidecar(Host host) {
+        hostEvent(host, "loses its sidecar");
+        host.hasSidecar = false;
+    }
+
+    /**
+     * Puts a host behind a port mapping, as {@code docker run -p} does; its address is the published one. Datagrams of
+     * flows that it begins arrive from another port. Only their receiver can answer to that port, by UDP and within 30 s
+     * of the flow's last datagram.
+     */
+    public void addPortMapping(Host host) {
+        hostEvent(host, "gets a port mapping");
+        if (host.nat == null) host.nat = new Nat();
+    }
+
+    /** Ends {@link #addPortMapping}. The translated port stops working at once. */
+    public void removePortMapping(Host host) {
+        hostEvent(host, "loses its port mapping");
+        host.nat = null;
     }
 
     // Package-private access for the transports and the driver.
@@ -366,6 +417,18 @@ public final class Simulation {
     @Nullable
     Host hostAt(Address address) {
         return byAddress.get(address);
+    }
+
+    /** Returns the host that a datagram is routed to: by its own address, or by the translated port of its NAT. */
+    @Nullable
+    Host datagramHostAt(Address address) {
+        Host host = byAddress.get(address);
+        if (host != null || address.port() != Nat.TRANSLATED_PORT) return host;
+        for (Host candidate : hosts) {
+            Address published = candidate.nat == null ? null : candidate.sourceFor(address);
+            if (published != null && published.withPort(Nat.TRANSLATED_PORT).equals(address)) return candidate;
+        }
+        return null;
     }
 
     /** Schedules an action on behalf of a host. */
@@ -408,18 +471,20 @@ public final class Simulation {
     }
 
     private void arrive(Host intended, Packet packet) {
-        Host host = intended.address.equals(packet.to) ? intended : byAddress.get(packet.to);
+        Host host = intended.address.equals(packet.to) ? intended : datagramHostAt(packet.to);
         if (host == null || !host.isUp()) {
-            dropped(
-                    hosts.get(packet.fromHost),
-                    packet.to,
-                    packet.sizeBytes,
-                    host == null ? DropReason.NO_SUCH_HOST : DropReason.NO_LISTENER);
-            udp.release(packet);
+            drop(packet, host == null ? DropReason.NO_SUCH_HOST : DropReason.NO_LISTENER);
+        } else if (host.nat != null && !host.nat.admits(packet.from, packet.to.port(), nowNanos)) {
+            drop(packet, DropReason.NO_NAT_FLOW);
         } else if (host.blocked) {
             host.blockedInbound.add(packet);
         } else {
             driver.deliver(host, new Input.Datagram(packet.from, packet.bytes), packet);
         }
+    }
+
+    private void drop(Packet packet, DropReason reason) {
+        dropped(hosts.get(packet.fromHost), packet.to, packet.sizeBytes, reason);
+        udp.release(packet);
     }
 }

@@ -10,20 +10,30 @@ import org.jspecify.annotations.Nullable;
 final class TcpEndpoint {
     /** A chunk of written bytes, or a half-close or close marker. */
     record Chunk(byte[] bytes, boolean end, boolean close) {
+        /** Stands for the retransmission of bytes that a host lost when its power was cut. */
+        static final Chunk RETRANSMISSION = new Chunk(new byte[0], false, false);
+
         static final Chunk END = new Chunk(new byte[0], true, false);
         static final Chunk CLOSE = new Chunk(new byte[0], false, true);
     }
 
     final Host host;
-    final int epoch;
-    final long id;
-    final Address remote;
+    /** The host's address when the connection began. */
+    final Address local;
+
     final ArrayDeque<Chunk> outgoing = new ArrayDeque<>();
 
     @Nullable
     TcpEndpoint peer;
 
+    /** The process that owns this endpoint; none while a sidecar waits for the first bytes. */
+    int epoch = -1;
+    /** The machine's ID for the stream; 0 while no process owns it. */
+    long id;
+
     boolean connected;
+    /** This end was closed without a FIN, so its kernel has forgotten the connection. */
+    boolean aborted;
     /** The machine has received, or is about to receive, {@code StreamClosed}. */
     boolean closed;
     /** The machine asked to close. */
@@ -43,11 +53,16 @@ final class TcpEndpoint {
     long lastArrivalNanos;
     long lastActivityNanos;
 
-    TcpEndpoint(Host host, int epoch, long id, Address remote) {
+    TcpEndpoint(Host host, Address local) {
         this.host = host;
-        this.epoch = epoch;
-        this.id = id;
-        this.remote = remote;
+        this.local = local;
+    }
+
+    /** Hands this endpoint to the host's current process. */
+    void attach(long streamId) {
+        epoch = host.epoch;
+        id = streamId;
+        host.streams.put(id, this);
     }
 
     /** Returns whether the process that owns this endpoint is still up. */

@@ -1,5 +1,6 @@
 package dev.grapevine.sim;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Input;
@@ -28,6 +29,13 @@ final class TcpTransport {
     /** Idle timeout, as in the socket driver. */
     private static final long IDLE_NANOS = 60_000 * MS;
 
+    /** The source address of connections that a sidecar passes on, as in Istio. */
+    private static final Address SIDECAR = Address.ipv4(0x7F00_0006, 0);
+    /** Linux's {@code ip_local_port_range} is 32768 to 60999. */
+    private static final int FIRST_EPHEMERAL_PORT = 32_768;
+
+    private static final int EPHEMERAL_PORTS = 28_232;
+
     private final Simulation simulation;
 
     TcpTransport(Simulation simulation) {
@@ -38,10 +46,15 @@ final class TcpTransport {
         if (effect.stream() <= 0 || host.streams.containsKey(effect.stream()))
             throw new IllegalStateException(
                     host + " opened stream " + effect.stream() + ", whose ID is invalid or in use");
-        TcpEndpoint end = new TcpEndpoint(host, host.epoch, effect.stream(), effect.to());
-        host.streams.put(end.id, end);
+        Address source = host.sourceFor(effect.to());
+        TcpEndpoint end = new TcpEndpoint(host, source == null ? host.address : source);
+        end.attach(effect.stream());
         host.traffic.streamsOpened++;
-        sendSyn(end, SYN_RETRY_NANOS);
+        if (source == null) {
+            fail(end, CloseReason.UNREACHABLE);
+            return;
+        }
+        sendSyn(end, effect.to(), SYN_RETRY_NANOS);
         schedule(host, effect.timeoutNanos(), () -> {
             if (!end.connected) fail(end, CloseReason.TIMED_OUT);
         });
@@ -96,6 +109,7 @@ final class TcpTransport {
 
     /**
      * Discards the connections of a stopped machine. If the host's operating system is still running, it resets them.
+     * Otherwise a peer learns of it when it sends or retransmits after the host has returned.
      */
     void abandon(Host host, boolean resetPeers) {
         List<TcpEndpoint> endpoints = new ArrayList<>(host.streams.values());
@@ -108,29 +122,34 @@ final class TcpTransport {
                     if (simulation.network().isReachable(host, peer.host, false, simulation.nowNanos()))
                         fail(peer, CloseReason.RESET);
                 });
+            if (!resetPeers && peer != null && peer.inFlightBytes > 0) {
+                peer.inFlightBytes = 0;
+                peer.outgoing.addFirst(TcpEndpoint.Chunk.RETRANSMISSION);
+                pump(peer);
+            }
         }
         host.streams.clear();
     }
 
-    private void sendSyn(TcpEndpoint end, long retryNanos) {
+    private void sendSyn(TcpEndpoint end, Address remote, long retryNanos) {
         if (end.connected || end.closed || !end.isOwnerUp()) return;
-        schedule(end.host, retryNanos, () -> sendSyn(end, retryNanos * 2));
-        Host to = simulation.hostAt(end.remote);
-        if (to == null || !passes(end.host, to)) return;
-        schedule(to, latency(end.host, to), () -> onSyn(end, to));
+        schedule(end.host, retryNanos, () -> sendSyn(end, remote, retryNanos * 2));
+        Host to = simulation.hostAt(remote);
+        if (to == null) return;
+        if (simulation.network().rejectsTcp(end.host, to, simulation.nowNanos()))
+            answerWithReset(end, to, CloseReason.REFUSED);
+        else if (passes(end.host, to)) schedule(to, latency(end.host, to), () -> onSyn(end, to, remote));
     }
 
-    private void onSyn(TcpEndpoint end, Host to) {
-        if (end.closed || to.state == Host.State.OFF || !to.address.equals(end.remote)) return;
+    private void onSyn(TcpEndpoint end, Host to, Address remote) {
+        if (end.closed || to.state == Host.State.OFF || !to.hasAddress(remote)) return;
         TcpEndpoint accepted = end.peer;
-        if (accepted == null && to.isUp()) {
-            accepted = new TcpEndpoint(to, to.epoch, to.nextAcceptedStream--, end.host.address);
+        if (accepted == null && (to.isUp() || to.hasSidecar)) {
+            accepted = new TcpEndpoint(to, remote);
             accepted.peer = end;
             accepted.connected = true;
             end.peer = accepted;
-            to.streams.put(accepted.id, accepted);
-            startIdleTimer(accepted);
-            simulation.deliver(to, new Input.StreamAccepted(accepted.id, end.host.address));
+            if (!to.hasSidecar) accept(accepted, end.local, end.id);
         }
         if (!passes(to, end.host)) return;
         boolean refused = accepted == null;
@@ -146,6 +165,20 @@ final class TcpTransport {
             simulation.deliver(end.host, new Input.StreamConnected(end.id));
             pump(end);
         });
+    }
+
+    /** Hands an inbound connection to the machine. Its source port is never the one that the client listens on. */
+    private void accept(TcpEndpoint end, Address source, long clientStream) {
+        end.attach(end.host.nextAcceptedStream--);
+        startIdleTimer(end);
+        int port = FIRST_EPHEMERAL_PORT + (int) (clientStream % EPHEMERAL_PORTS);
+        simulation.deliver(end.host, new Input.StreamAccepted(end.id, source.withPort(port)));
+    }
+
+    /** Ends a connection at the sender of a segment, one round trip later. The other end is not told. */
+    private void answerWithReset(TcpEndpoint sender, Host to, CloseReason reason) {
+        long roundTripNanos = latency(sender.host, to) + latency(to, sender.host);
+        schedule(sender.host, roundTripNanos, () -> abortLocally(sender, reason));
     }
 
     private void startIdleTimer(TcpEndpoint end) {
@@ -183,12 +216,19 @@ final class TcpTransport {
         TcpEndpoint peer = end.peer;
         if (peer == null) return false;
         long now = simulation.nowNanos();
-        boolean blocked = !simulation.network().isReachable(end.host, peer.host, false, now)
-                || !simulation.network().isReachable(peer.host, end.host, false, now)
+        Host to = peer.host.hasAddress(peer.local) ? peer.host : simulation.hostAt(peer.local);
+        boolean blocked = to == null
+                || !simulation.network().isReachable(end.host, to, false, now)
+                || !simulation.network().isReachable(to, end.host, false, now)
                 || end.host.blocked
-                || peer.host.blocked
-                || peer.host.state == Host.State.OFF
-                || !peer.host.address.equals(end.remote) && end.id > 0;
+                || to.blocked
+                || to.state == Host.State.OFF;
+        // A firewall rejects the segment, or the address now belongs to a host that does not know the connection.
+        if (to != null && (blocked ? simulation.network().rejectsTcp(end.host, to, now) : to != peer.host)) {
+            end.retransmitting = true;
+            answerWithReset(end, to, CloseReason.RESET);
+            return false;
+        }
         if (blocked) {
             if (end.retries++ == MAX_RETRIES) {
                 fail(end, CloseReason.RESET);
@@ -233,19 +273,23 @@ final class TcpTransport {
 
     private void onChunk(TcpEndpoint end, TcpEndpoint.Chunk chunk, int wireBytes) {
         end.lastActivityNanos = simulation.nowNanos();
-        if (chunk.end() || chunk.close()) {
+        TcpEndpoint sender = end.peer;
+        if (sender == null) return;
+        boolean isFin = chunk.end() || chunk.close();
+        if (end.id == 0 && !isFin && !end.closed && end.host.isUp()) accept(end, SIDECAR, sender.id);
+        // A running kernel answers a segment of a connection that it does not know with a reset (RFC 9293 §3.5.2).
+        if ((end.aborted || !end.isOwnerUp()) && end.host.state != Host.State.OFF) {
+            end.closed = true;
+            schedule(sender.host, latency(end.host, sender.host), () -> abortLocally(sender, CloseReason.RESET));
+        }
+        if (isFin) {
             onPeerEnded(end);
             return;
         }
         end.host.traffic.streamBytesReceived += wireBytes;
-        TcpEndpoint sender = end.peer;
         if (end.closed || end.closing || !end.isOwnerUp()) {
             // Dropped, as by the lingering socket of a closed stream.
-            if (sender == null) return;
             sender.inFlightBytes -= chunk.bytes().length;
-            // A running kernel answers a segment for a process that is gone with a reset (RFC 9293 §3.5.2).
-            if (!end.isOwnerUp() && end.host.state != Host.State.OFF)
-                schedule(sender.host, latency(end.host, sender.host), () -> fail(sender, CloseReason.RESET));
             return;
         }
         simulation.deliver(end.host, new Input.StreamBytes(end.id, ByteBuffer.wrap(chunk.bytes())));
@@ -287,6 +331,7 @@ final class TcpTransport {
     }
 
     private void abortLocally(TcpEndpoint end, CloseReason reason) {
+        end.aborted = true;
         end.outgoing.clear();
         finish(end, reason);
     }

@@ -73,7 +73,13 @@ final class UdpTransport {
 
     private void transmit(Host from, Address to, ByteBuffer bytes, int size) {
         long now = simulation.nowNanos();
-        Host receiver = simulation.hostAt(to);
+        Address source = from.sourceFor(to);
+        if (source == null) {
+            simulation.dropped(from, to, size, DropReason.NO_ROUTE);
+            return;
+        }
+        if (from.nat != null) source = from.nat.translate(source, to, now);
+        Host receiver = simulation.datagramHostAt(to);
         if (receiver == null) {
             simulation.dropped(from, to, size, DropReason.NO_SUCH_HOST);
             return;
@@ -85,24 +91,25 @@ final class UdpTransport {
         long departureNanos = reserveUplink(from, size + Traffic.DATAGRAM_HEADER_BYTES, now);
         Network network = simulation.network();
         Link link = network.linkBetween(from, receiver);
-        if (size > link.mtuBytes()) {
+        if (size > network.mtuBytes(from, receiver, now)) {
             simulation.dropped(from, to, size, DropReason.TOO_LARGE);
         } else if (!network.isReachable(from, receiver, true, now)) {
             simulation.dropped(from, to, size, DropReason.PARTITION);
         } else if (network.loses(link, from, receiver)) {
             simulation.dropped(from, to, size, DropReason.LOSS);
         } else {
-            deliverLater(link, from, receiver, to, bytes, departureNanos);
+            deliverLater(link, from, source, receiver, to, bytes, departureNanos);
             if (Rng.bernoulli(link.duplicate(), from.linkRandom))
-                deliverLater(link, from, receiver, to, bytes, departureNanos);
+                deliverLater(link, from, source, receiver, to, bytes, departureNanos);
         }
     }
 
-    private void deliverLater(Link link, Host from, Host receiver, Address to, ByteBuffer bytes, long departureNanos) {
+    private void deliverLater(
+            Link link, Host from, Address source, Host receiver, Address to, ByteBuffer bytes, long departureNanos) {
         RandomGenerator random = from.linkRandom;
         long arrivalNanos = departureNanos + latencyNanos(link, from, receiver);
         if (Rng.bernoulli(link.reorder(), random)) arrivalNanos += random.nextLong(link.reorderNanos() + 1);
-        Packet packet = pool.copyOf(bytes, from.address, from.index, to);
+        Packet packet = pool.copyOf(bytes, source, from.index, to);
         if (packet.sizeBytes > 0 && Rng.bernoulli(link.corrupt(), random)) {
             int bit = random.nextInt(packet.sizeBytes * 8);
             packet.bytes.put(bit >> 3, (byte) (packet.bytes.get(bit >> 3) ^ 1 << (bit & 7)));

@@ -99,6 +99,89 @@ class TcpTransportTest {
         assertThat(log.count("Received")).isEqualTo(1);
     }
 
+    private void write(int bytes) {
+        sim.command(client, new ToyMachine.Write(1, bytes));
+        sim.runFor(Duration.ofSeconds(1));
+    }
+
+    private void connect() {
+        open(10, false);
+        sim.runFor(Duration.ofSeconds(1));
+    }
+
+    @Test
+    void aRejectingFirewallRefusesNewStreamsAndResetsOpenOnes() {
+        connect();
+        sim.network().partition(new Partition.Everywhere(), Partition.Scope.TCP_REJECTED);
+        open(10, false);
+        write(10);
+        assertThat(log.lines)
+                .contains("0 StreamEvent[description=closed REFUSED]", "0 StreamEvent[description=closed RESET]");
+        assertThat(log.count("1 StreamEvent[description=closed")).isZero();
+    }
+
+    @Test
+    void aHostThatReturnsAfterAPowerCutResetsAStreamThatIsWrittenTo() {
+        connect();
+        sim.powerOff(server);
+        sim.restart(server);
+        sim.runFor(Duration.ofSeconds(1));
+        assertThat(log.count("closed")).isZero();
+        write(10);
+        assertThat(log.lines).contains("0 StreamEvent[description=closed RESET]");
+    }
+
+    @Test
+    void aHostThatReturnsAfterAPowerCutResetsAStreamWhoseBytesWereInFlight() {
+        connect();
+        sim.command(client, new ToyMachine.Write(1, 10));
+        sim.runFor(Duration.ofNanos(1));
+        sim.powerOff(server);
+        sim.runFor(Duration.ofSeconds(2));
+        assertThat(log.count("closed")).isZero();
+        sim.restart(server);
+        sim.runFor(Duration.ofSeconds(2));
+        assertThat(log.lines).contains("0 StreamEvent[description=closed RESET]");
+    }
+
+    @Test
+    void aHostThatTakesOverAnAddressResetsTheStreamsOfItsPredecessor() {
+        connect();
+        sim.swapAddresses(server, sim.hosts().get(2));
+        write(10);
+        assertThat(log.lines).contains("0 StreamEvent[description=closed RESET]");
+    }
+
+    @Test
+    void aSidecarPassesAStreamOnAfterTheFirstBytesAndHidesItsSource() {
+        sim.addSidecar(server);
+        open(0, false);
+        sim.runFor(Duration.ofSeconds(1));
+        assertThat(log.lines).containsExactly("0 StreamEvent[description=connected]");
+        write(10);
+        assertThat(log.lines).contains("1 StreamEvent[description=accepted 127.0.0.6]");
+    }
+
+    @Test
+    void aSidecarAcceptsStreamsWhileTheProcessIsDown() {
+        sim.addSidecar(server);
+        sim.runFor(Duration.ofMillis(1));
+        sim.crash(server);
+        connect();
+        assertThat(log.lines)
+                .containsSubsequence("0 StreamEvent[description=connected]", "0 StreamEvent[description=closed RESET]");
+    }
+
+    @Test
+    void aStreamNeedsACommonAddressFamily() {
+        sim.move(server, IpStack.IPV6.addresses(1));
+        connect();
+        assertThat(log.lines).containsExactly("0 StreamEvent[description=closed UNREACHABLE]");
+        sim.move(client, IpStack.DUAL.addresses(0));
+        connect();
+        assertThat(log.lines).contains("1 StreamEvent[description=accepted 2001:db8::1]");
+    }
+
     @Test
     void anIdleStreamIsClosed() {
         open(10, false);

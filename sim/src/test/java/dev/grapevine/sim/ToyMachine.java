@@ -32,6 +32,11 @@ final class ToyMachine implements Machine {
 
     record Open(Address to, int bytes, boolean thenClose) implements Command {}
 
+    record Write(long stream, int bytes) implements Command {}
+
+    /** Sends a datagram that the receiver ignores, unless it has exactly the size of a rumor. */
+    record Send(Address to, int bytes) implements Command {}
+
     static final long ROUND_NANOS = 100_000_000;
     private static final int FANOUT = 2;
     private static final int INTEREST_LIMIT = 3;
@@ -75,6 +80,14 @@ final class ToyMachine implements Machine {
                 opening.put(nextStream, open);
                 effects.add(new Effect.OpenStream(nextStream, open.to(), 5_000_000_000L));
                 effects.add(new Effect.Complete(id, nextStream++));
+            }
+            case Input.CommandReceived(long id, Write(long stream, int bytes)) -> {
+                effects.add(new Effect.WriteStream(stream, ByteBuffer.allocate(bytes)));
+                effects.add(new Effect.Complete(id, stream));
+            }
+            case Input.CommandReceived(long id, Send(Address to, int bytes)) -> {
+                effects.add(new Effect.SendDatagram(to, ByteBuffer.allocate(bytes)));
+                effects.add(new Effect.Complete(id, bytes));
             }
             case Input.CommandReceived(long id, Command other) -> effects.add(new Effect.Reject(id, "not " + other));
             case Input.Tick() -> {

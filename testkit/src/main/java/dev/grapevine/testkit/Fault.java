@@ -9,6 +9,11 @@ public final class Fault {
         this.heal = heal;
     }
 
+    /** Returns a fault that shrinking has skipped. */
+    static Fault skipped() {
+        return new Fault(() -> {});
+    }
+
     /** Ends the fault. Idempotent. */
     public void heal() {
         if (healed) return;

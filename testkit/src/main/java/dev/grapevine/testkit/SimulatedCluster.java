@@ -1,28 +1,26 @@
 package dev.grapevine.testkit;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.sim.Host;
+import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Link;
-import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
-import java.util.random.RandomGenerator.SplittableGenerator;
-import java.util.random.RandomGeneratorFactory;
+import java.util.stream.IntStream;
 
 /**
  * A deterministic simulation of a {@link Grapevine} cluster, on a virtual network and in virtual time. It runs the
@@ -37,32 +35,26 @@ public final class SimulatedCluster implements AutoCloseable {
     private static final long POLL_NANOS = 10_000_000;
     private static final int SEEDS = 3;
 
+    private final VirtualNetwork network;
     private final Simulation simulation;
     private final VirtualTime time;
-    private final Map<Class<?>, Object> shared = new HashMap<>(); // never iterated
-    private final SplittableGenerator random;
     private final List<VirtualHost> hosts = new ArrayList<>();
     private final List<Grapevine> nodes = new ArrayList<>(); // the latest process of each host
     private final List<Deployment<?>> deployments = new ArrayList<>();
-    private final List<String> faults = new ArrayList<>();
-    private final Set<Integer> without;
     private IntFunction<Grapevine.Builder> settings;
+    private IntFunction<IpStack> ipStacks = index -> IpStack.IPV4;
 
     SimulatedCluster(int size, long seed, IntFunction<Grapevine.Builder> settings, Set<Integer> without) {
+        this(size, new VirtualNetwork(seed, without), settings);
+    }
+
+    private SimulatedCluster(int size, VirtualNetwork network, IntFunction<Grapevine.Builder> settings) {
         if (size < 1) throw new IllegalArgumentException("nodes must be at least 1: " + size);
-        this.simulation = Simulation.of(seed);
-        this.time = new VirtualTime(simulation);
-        this.random = RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
-                .create(~seed);
+        this.network = network;
+        this.simulation = network.simulation();
+        this.time = network.time();
         this.settings = settings;
-        this.without = Set.copyOf(without);
-        simulation.observe(new Observer() {
-            @Override
-            public void handled(long atNanos, Host host) {
-                VirtualDriver driver = hosts.get(host.index()).driver();
-                if (driver != null) driver.handled();
-            }
-        });
+        network.onClose(this::terminateAll);
         for (int i = 0; i < size; i++) add();
     }
 
@@ -108,8 +100,30 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Adds a node, which starts now and joins. */
     public Grapevine add() {
-        hosts.add(new VirtualHost(simulation, time, shared, random.split()));
-        return boot(hosts.size() - 1);
+        return boot(addHost());
+    }
+
+    private int addHost() {
+        hosts.add(network.addHost());
+        int index = hosts.size() - 1;
+        assignAddresses(index);
+        return index;
+    }
+
+    private void assignAddresses(int index) {
+        Host host = hosts.get(index).host();
+        IpStack stack = ipStacks.apply(index);
+        if (stack != IpStack.of(host)) simulation.move(host, network.spareAddresses(stack));
+    }
+
+    /**
+     * Starts the cluster of another application on the same network, in the same virtual time. Its nodes have only each
+     * other as seeds. Closing either cluster closes both.
+     *
+     * @param settings returns the builder for a node index, as in {@link #settings}
+     */
+    public SimulatedCluster startOtherCluster(int nodes, IntFunction<Grapevine.Builder> settings) {
+        return new SimulatedCluster(nodes, network, settings);
     }
 
     /**
@@ -120,7 +134,19 @@ public final class SimulatedCluster implements AutoCloseable {
      */
     public void settings(IntFunction<Grapevine.Builder> settings) {
         this.settings = settings;
-        for (int i = 0; i < nodes.size(); i++) terminate(i);
+        terminateAll();
+        for (int i = 0; i < nodes.size(); i++) boot(i);
+    }
+
+    /**
+     * Restarts all nodes on hosts with IPv4, IPv6 or both. A seed is listed with all addresses of its host.
+     *
+     * @param stacks returns the address families for a node index, also of nodes that are added later
+     */
+    public void ipStacks(IntFunction<IpStack> stacks) {
+        ipStacks = stacks;
+        terminateAll();
+        for (int i = 0; i < nodes.size(); i++) assignAddresses(i);
         for (int i = 0; i < nodes.size(); i++) boot(i);
     }
 
@@ -140,7 +166,7 @@ public final class SimulatedCluster implements AutoCloseable {
         Grapevine.Builder builder = settings.apply(index);
         for (int i = 0, left = SEEDS; i < hosts.size() && left > 0; i++) {
             if (i == index) continue;
-            builder.seeds(hosts.get(i).address().toString());
+            for (Address address : hosts.get(i).addresses()) builder.seeds(address.toString());
             left--;
         }
         return hosts.get(index)
@@ -155,6 +181,10 @@ public final class SimulatedCluster implements AutoCloseable {
         VirtualDriver driver = hosts.get(index).driver();
         if (driver != null) driver.markCrashed();
         nodes.get(index).kill();
+    }
+
+    private void terminateAll() {
+        for (int i = 0; i < nodes.size(); i++) terminate(i);
     }
 
     private void checkIndex(int index) {
@@ -296,9 +326,96 @@ public final class SimulatedCluster implements AutoCloseable {
                 new Partition.OneWay(bits(from), bits(to)));
     }
 
-    private static BitSet bits(int... indexes) {
+    /** Drops all traffic between two nodes, in both directions. Both still reach all others. */
+    public Fault disconnect(int first, int second) {
+        return cut(
+                "no path between " + names(first, second),
+                new Partition.Pair(host(first).index(), host(second).index()));
+    }
+
+    /** Drops all UDP to and from these nodes. Without arguments: everywhere, also for nodes that are added later. */
+    public Fault dropUdp(int... nodes) {
+        return cut("UDP is dropped " + where(nodes), around(nodes), Partition.Scope.UDP);
+    }
+
+    /** Drops all TCP to and from these nodes, so that connections time out. Without arguments: everywhere. */
+    public Fault dropTcp(int... nodes) {
+        return cut("TCP is dropped " + where(nodes), around(nodes), Partition.Scope.TCP);
+    }
+
+    /** Answers all TCP to and from these nodes with a reset. Without arguments: everywhere. */
+    public Fault rejectTcp(int... nodes) {
+        return cut("TCP is rejected " + where(nodes), around(nodes), Partition.Scope.TCP_REJECTED);
+    }
+
+    /**
+     * Drops larger datagrams to and from these nodes, like a tunnel that drops fragments. Without nodes: everywhere.
+     *
+     * @param payloadBytes the largest UDP payload that passes, {@code 64..65507}: the MTU minus 28 for IPv4
+     */
+    public Fault limitMtu(int payloadBytes, int... nodes) {
+        Partition paths = around(nodes);
+        if (!fault("datagrams above " + payloadBytes + " bytes are dropped " + where(nodes))) return Fault.skipped();
+        simulation.network().limitMtu(paths, payloadBytes);
+        return new Fault(() -> simulation.network().heal(paths));
+    }
+
+    /**
+     * Puts a TCP proxy in front of these nodes, as described at {@link Simulation#addSidecar}. Without arguments: in
+     * front of all present nodes.
+     */
+    public Fault sidecar(int... nodes) {
+        return onHosts("sidecar", nodes, simulation::addSidecar, simulation::removeSidecar);
+    }
+
+    /**
+     * Puts these nodes behind a port mapping, as described at {@link Simulation#addPortMapping}. Each advertises its
+     * published port. Without arguments: all present nodes.
+     */
+    public Fault portMapping(int... nodes) {
+        return onHosts("port mapping", nodes, simulation::addPortMapping, simulation::removePortMapping);
+    }
+
+    /**
+     * Kills a node and gives its address to a new node of another cluster, as when a pod's IP is reused. If the killed
+     * node starts again, it has a new address.
+     *
+     * @param other from {@link #startOtherCluster}
+     * @return the new node, which has an address of its own if shrinking skips this fault
+     */
+    public Grapevine reuseAddress(int index, SimulatedCluster other) {
+        if (other.simulation != simulation)
+            throw new IllegalArgumentException("the other cluster must come from startOtherCluster");
+        if (!fault("loses its address to another cluster", index)) return other.add();
+        terminate(index);
+        Host dead = host(index);
+        List<Address> addresses = dead.addresses();
+        simulation.move(dead, network.spareAddresses(IpStack.of(dead)));
+        int successor = other.addHost();
+        simulation.move(other.hosts.get(successor).host(), addresses);
+        return other.boot(successor);
+    }
+
+    private Fault onHosts(String description, int[] indexes, Consumer<Host> begin, Consumer<Host> end) {
+        if (!fault(description + " " + where(indexes))) return Fault.skipped();
+        List<Host> chosen = (indexes.length == 0 ? IntStream.range(0, size()) : IntStream.of(indexes))
+                .mapToObj(this::host)
+                .toList();
+        chosen.forEach(begin);
+        return new Fault(() -> chosen.forEach(end));
+    }
+
+    private Partition around(int... indexes) {
+        return indexes.length == 0 ? new Partition.Everywhere() : new Partition.Around(bits(indexes));
+    }
+
+    private String where(int... indexes) {
+        return indexes.length == 0 ? "everywhere" : "at " + names(indexes);
+    }
+
+    private BitSet bits(int... indexes) {
         BitSet bits = new BitSet();
-        for (int index : indexes) bits.set(index);
+        for (int index : indexes) bits.set(host(index).index());
         return bits;
     }
 
@@ -309,8 +426,12 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     private Fault cut(String description, Partition cut) {
-        if (!fault(description)) return new Fault(() -> {});
-        simulation.network().partition(cut);
+        return cut(description, cut, Partition.Scope.ALL);
+    }
+
+    private Fault cut(String description, Partition cut, Partition.Scope scope) {
+        if (!fault(description)) return Fault.skipped();
+        simulation.network().partition(cut, scope);
         return new Fault(() -> simulation.network().heal(cut));
     }
 
@@ -331,10 +452,7 @@ public final class SimulatedCluster implements AutoCloseable {
      * @return false if shrinking skips it, in which case do not inject it
      */
     public boolean fault(String description) {
-        int index = faults.size();
-        boolean injected = !without.contains(index);
-        faults.add("#" + index + " at " + seconds() + ": " + description + (injected ? "" : " (skipped)"));
-        return injected;
+        return network.fault(description);
     }
 
     // ---- other ----
@@ -351,10 +469,17 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /**
      * Returns the underlying simulation, for faults and networks that this class does not offer. Host indexes equal
-     * node indexes. Advance time through this class, not through the simulation.
+     * node indexes until {@link #startOtherCluster} is called. Advance time through this class, not through the
+     * simulation.
      */
     public Simulation simulation() {
         return simulation;
+    }
+
+    /** Returns the simulated host of a node, for the faults of {@link #simulation}. */
+    public Host host(int index) {
+        checkIndex(index);
+        return hosts.get(index).host();
     }
 
     /** Describes which nodes are up, how many members each sees, and the faults so far. */
@@ -374,22 +499,21 @@ public final class SimulatedCluster implements AutoCloseable {
             for (Member member : members)
                 if (!member.isLive()) text.append(", ").append(member);
         }
-        for (String fault : faults) text.append("\n  fault ").append(fault);
+        for (String fault : faults()) text.append("\n  fault ").append(fault);
         return text.toString();
     }
 
     List<String> faults() {
-        return faults;
+        return network.faults();
     }
 
     private String seconds() {
-        return String.format(Locale.ROOT, "%.3f s", simulation.nowNanos() / 1e9);
+        return network.seconds();
     }
 
     /** Stops all nodes and their callbacks, and closes their files. {@link GrapevineTest} does this after each run. */
     @Override
     public void close() {
-        for (int i = 0; i < nodes.size(); i++) terminate(i);
-        time.close();
+        network.close();
     }
 }

@@ -14,6 +14,7 @@ import dev.grapevine.sim.Host;
 import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.stack.NodeSettings;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -54,6 +55,11 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     @Override
     public Address address() {
         return host.address();
+    }
+
+    @Override
+    public List<Address> addresses() {
+        return host.addresses();
     }
 
     @Override

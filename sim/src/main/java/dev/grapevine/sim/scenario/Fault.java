@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param hosts the number of affected hosts
  * @param onNanos for a flapping fault, the length of each active phase; otherwise 0
  * @param offNanos for a flapping fault, the length of each inactive phase
- * @param amount loss rate, parts, reach, parts per million or nanoseconds, depending on the kind
+ * @param amount loss rate, parts, reach, bytes, parts per million or nanoseconds, depending on the kind
  * @param overNanos the time over which the hosts are staggered; 0 to hit all at once
  * @param downNanos the downtime of a restarting host
  * @param flag whether a restart loses the disk, or a partition is one-way
@@ -46,6 +46,13 @@ record Fault(
             "lose-sent",
             "lose-received",
             "block-udp",
+            "block-tcp",
+            "reject-tcp",
+            "mtu",
+            "pair",
+            "sidecar",
+            "port-mapping",
+            "reuse-address",
             "move",
             "swap",
             "wrong-seed",
@@ -64,11 +71,16 @@ record Fault(
         String kind = section.choice("kind", KINDS, "");
         long at = section.nanos("at", 0);
         long duration = section.nanos("for", 0);
-        int defaultHosts = kind.equals("partition") || kind.equals("ring") || kind.equals("block-udp") ? nodes : 1;
+        int defaultHosts = switch (kind) {
+            case "partition", "ring", "block-udp", "block-tcp", "reject-tcp", "mtu", "sidecar", "port-mapping" -> nodes;
+            case "pair" -> Math.min(2, nodes);
+            default -> 1;
+        };
         int hosts = kind.equals("join")
                 ? section.integer("hosts", 1, 1, 100_000)
                 : section.hosts("hosts", defaultHosts, nodes);
         if (hosts == 0) throw section.error("hosts must be positive");
+        if (kind.equals("pair") && hosts != 2) throw section.error("pair requires 2 hosts, not " + hosts);
         boolean flaps = section.has("on") || section.has("off");
         long on = section.nanos("on", 0);
         long off = section.nanos("off", 0);
@@ -77,6 +89,7 @@ record Fault(
             case "lose-sent", "lose-received" -> section.number("loss", 1, 0, 1);
             case "partition" -> section.integer("parts", 2, 2, Math.max(2, nodes));
             case "ring" -> section.integer("reach", 1, 1, Math.max(1, nodes));
+            case "mtu" -> section.integer("bytes", 1_252, 64, 65_507);
             case "drift" -> section.number("ppm", 100, -400_000, 400_000);
             case "slow" -> section.nanos("cost", 10_000_000);
             case "starve" -> section.nanos("max-pause", 3_000_000_000L);
@@ -109,6 +122,7 @@ record Fault(
     boolean isHarmless() {
         return switch (kind) {
             case "join", "gossip", "leave", "wrong-seed", "publish", "replay", "starve" -> true;
+            case "sidecar", "port-mapping" -> true;
             default -> false;
         };
     }

@@ -5,6 +5,7 @@ import dev.grapevine.core.Guarantee;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Host;
+import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Loss;
 import dev.grapevine.sim.PacketCapture;
 import dev.grapevine.sim.Partition;
@@ -33,6 +34,7 @@ final class FaultInjector {
     private final Map<Integer, Long> clockOffsets =
             new HashMap<>(); // the intended wall-clock offset of each host, in milliseconds
     private long published;
+    private int nextSpareAddress = 1 << 23; // above all host indexes
 
     FaultInjector(ScenarioRun run, Simulation sim, RunMetrics metrics) {
         this.run = run;
@@ -78,7 +80,13 @@ final class FaultInjector {
                 starve(host, (long) (fault.amount() * random.nextDouble()), random, sim.nowNanos() + fault.forNanos());
             return;
         }
-        List<Host> hosts = pick(fault.hosts(), random);
+        // Whoever answers at a seed's address is joined on purpose, so seeds keep their addresses.
+        List<Host> hosts = fault.kind().equals("reuse-address")
+                ? pick(sim.hosts().size(), random).stream()
+                        .filter(host -> !run.isSeed(host) && !run.isSeed(next(host)))
+                        .limit(fault.hosts())
+                        .toList()
+                : pick(fault.hosts(), random);
         if (!fault.isHarmless() && !isPartition(fault.kind())) for (Host host : hosts) metrics.faulty.set(host.index());
         if (isPartition(fault.kind())) {
             partition(fault, hosts);
@@ -219,6 +227,9 @@ final class FaultInjector {
             case "lose-received" -> sim.setInboundLoss(host, new Loss.Independent(fault.amount()));
             case "move" -> move(host);
             case "swap" -> swap(host);
+            case "reuse-address" -> reuseAddress(host);
+            case "sidecar" -> sim.addSidecar(host);
+            case "port-mapping" -> sim.addPortMapping(host);
             case "wrong-seed" -> run.joinWrongCluster(host);
             case "leave" -> run.leave(host);
             case "gossip" -> {
@@ -232,7 +243,9 @@ final class FaultInjector {
     private void revert(Fault fault, Host host) {
         if (silences(fault.kind())) metrics.unsilenced(host);
         switch (fault.kind()) {
-            case "crash", "power-off" -> start(host, false);
+            case "sidecar" -> sim.removeSidecar(host);
+            case "port-mapping" -> sim.removePortMapping(host);
+            case "crash", "power-off", "reuse-address" -> start(host, false);
             case "pause", "suspend" -> sim.resume(host);
             case "clock" -> setClock(host, 0);
             case "block" -> sim.unblock(host);
@@ -288,8 +301,25 @@ final class FaultInjector {
         sim.command(host, new MemberCommand.SetAddress(address));
     }
 
+    /** Kills a host's process, and restarts the next host at its address. */
+    private void reuseAddress(Host host) {
+        Host successor = next(host);
+        metrics.faulty.set(successor.index());
+        stop(host, false);
+        stop(successor, false);
+        List<Address> addresses = host.addresses();
+        sim.move(host, IpStack.of(host).addresses(nextSpareAddress++));
+        sim.move(successor, addresses);
+        start(successor, false);
+    }
+
+    /** Returns the host with the next index, which is in another cluster if there are several. */
+    private Host next(Host host) {
+        return sim.hosts().get((host.index() + 1) % sim.hosts().size());
+    }
+
     private void swap(Host host) {
-        Host other = sim.hosts().get((host.index() + 1) % sim.hosts().size());
+        Host other = next(host);
         if (other == host) return;
         metrics.faulty.set(other.index());
         sim.swapAddresses(host, other);
@@ -305,7 +335,10 @@ final class FaultInjector {
     }
 
     private static boolean isPartition(String kind) {
-        return kind.equals("partition") || kind.equals("ring") || kind.equals("block-udp");
+        return switch (kind) {
+            case "partition", "ring", "pair", "block-udp", "block-tcp", "reject-tcp", "mtu" -> true;
+            default -> false;
+        };
     }
 
     private void partition(Fault fault, List<Host> hosts) {
@@ -314,7 +347,8 @@ final class FaultInjector {
         for (Host host : hosts) chosen.set(host.index());
         Partition partition = switch (fault.kind()) {
             case "ring" -> new Partition.Ring(hostCount, (int) fault.amount());
-            case "block-udp" -> new Partition.OneWay(chosen, chosen);
+            case "pair" -> new Partition.Pair(chosen.nextSetBit(0), chosen.length() - 1);
+            case "block-udp", "block-tcp", "reject-tcp", "mtu" -> new Partition.Around(chosen);
             default ->
                 fault.flag()
                         ? oneWay(chosen, hostCount)
@@ -325,8 +359,13 @@ final class FaultInjector {
         Partition effective = fault.onNanos() > 0
                 ? new Partition.FlipFlop(partition, sim.nowNanos(), fault.onNanos(), fault.offNanos())
                 : partition;
-        sim.network()
-                .partition(effective, fault.kind().equals("block-udp") ? Partition.Scope.UDP : Partition.Scope.ALL);
+        switch (fault.kind()) {
+            case "block-udp" -> sim.network().partition(effective, Partition.Scope.UDP);
+            case "block-tcp" -> sim.network().partition(effective, Partition.Scope.TCP);
+            case "reject-tcp" -> sim.network().partition(effective, Partition.Scope.TCP_REJECTED);
+            case "mtu" -> sim.network().limitMtu(effective, (int) fault.amount());
+            default -> sim.network().partition(effective);
+        }
         if (fault.forNanos() > 0) after(fault.forNanos(), () -> sim.network().heal(effective));
     }
 

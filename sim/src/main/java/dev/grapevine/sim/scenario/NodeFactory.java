@@ -18,6 +18,7 @@ import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.Membership;
+import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.util.Arrays;
@@ -33,37 +34,32 @@ final class NodeFactory implements MachineFactory {
     private final MembershipSettings settings;
     private final RumorSettings rumors;
     private final ProtocolSettings protocolSettings;
+    private final TransportSettings transport;
     private final int clusters;
+    private final boolean hasOneClusterName;
     private final @Nullable Protocol protocol;
     private final @Nullable EncryptionKeys keys;
     private final Map<Integer, Integer> clones = new HashMap<>(); // looked up, never iterated
     private @Nullable Member[] newest = {}; // by host: the newest state of its member
 
-    /** @param protocol null for the native protocol */
-    NodeFactory(
-            MembershipSettings settings,
-            RumorSettings rumors,
-            ProtocolSettings protocolSettings,
-            int clusters,
-            @Nullable Protocol protocol,
-            boolean encrypted) {
-        this.keys = encrypted ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null;
-        this.protocol = protocol;
-        this.settings = settings;
-        this.rumors = rumors;
-        this.protocolSettings = protocolSettings;
-        this.clusters = clusters;
+    NodeFactory(Scenario scenario) {
+        this.keys = scenario.encrypted ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null;
+        this.protocol = scenario.protocol;
+        this.settings = scenario.settings;
+        this.rumors = scenario.rumors;
+        this.protocolSettings = scenario.protocolSettings;
+        this.transport = scenario.transport;
+        this.clusters = scenario.clusters;
+        this.hasOneClusterName = scenario.hasOneClusterName;
     }
 
     @Override
     public Machine start(BootContext start) {
-        if (protocol != null) {
-            String cluster = "sim" + clusterOf(start.host());
-            return new ProtocolAdapter(protocol, cluster, name(start.host()), start);
-        }
+        String cluster = "sim" + (hasOneClusterName ? 0 : clusterOf(start.host()));
+        if (protocol != null) return new ProtocolAdapter(protocol, cluster, name(start.host()), start);
         Object knownPeers = start.disk().read(KNOWN_PEERS);
         NodeSettings node = new NodeSettings(
-                "sim" + clusterOf(start.host()),
+                cluster,
                 name(clones.getOrDefault(start.host(), start.host())),
                 start.epochMillis(),
                 start.address(),
@@ -74,7 +70,7 @@ final class NodeFactory implements MachineFactory {
                 rumors,
                 knownPeers instanceof NodeEvent.KnownPeersChanged(List<Address> addresses) ? addresses : List.of(),
                 protocolSettings,
-                TransportSettings.DEFAULT);
+                transport);
         return new NodeMachine(node, start.random(), this::intern);
     }
 
@@ -88,6 +84,11 @@ final class NodeFactory implements MachineFactory {
     /** Returns the cluster of a host. Hosts are assigned round-robin, so adjacent hosts are in different clusters. */
     int clusterOf(int host) {
         return host % clusters;
+    }
+
+    /** Returns whether the nodes send datagrams at all. */
+    boolean usesUdp() {
+        return transport.mode() != TransportMode.TCP;
     }
 
     /** Gives host {@code host} the name of {@code original}. */

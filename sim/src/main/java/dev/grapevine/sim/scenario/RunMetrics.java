@@ -170,8 +170,12 @@ final class RunMetrics implements Observer {
      * Returns whether no partition separates the hosts. Declaring a partitioned member failed is not a false positive.
      */
     private boolean isReachable(Host observer, Host member, long now) {
-        return sim.network().isReachable(observer, member, true, now)
-                && sim.network().isReachable(member, observer, true, now);
+        return isReachable(observer, member, false, now) || nodes.usesUdp() && isReachable(observer, member, true, now);
+    }
+
+    private boolean isReachable(Host observer, Host member, boolean byUdp, long now) {
+        return sim.network().isReachable(observer, member, byUdp, now)
+                && sim.network().isReachable(member, observer, byUdp, now);
     }
 
     private static boolean isHealthy(Host host) {

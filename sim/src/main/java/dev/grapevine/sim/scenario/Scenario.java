@@ -13,6 +13,8 @@ import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
 import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.TransportSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -75,6 +77,11 @@ public final class Scenario {
 
     final boolean encrypted;
 
+    /** Whether all clusters have the same name, as when no application sets one. */
+    final boolean hasOneClusterName;
+
+    final TransportSettings transport;
+
     /** The protocol of the nodes; null for the native one. */
     final @Nullable Protocol protocol;
 
@@ -108,6 +115,9 @@ public final class Scenario {
         seeds = root.integer("seeds", 1, 1, 100);
         joinByName = root.has("join-by-name") && root.sampleChance("join-by-name");
         encrypted = root.has("encrypted") && root.sampleChance("encrypted");
+        hasOneClusterName = root.flag("same-cluster-name");
+        String mode = root.choice("transport", List.of("auto", "tcp"), "auto");
+        transport = TransportSettings.DEFAULT.withMode(TransportMode.valueOf(mode.toUpperCase(Locale.ROOT)));
         protocol = protocol(root);
         settings = SettingsParser.membership(
                 root.section("settings"),
@@ -187,7 +197,7 @@ public final class Scenario {
         names.addAll(others.keySet());
         String chosen = root.choice("protocol", names, NATIVE);
         if (chosen.equals(NATIVE)) return null;
-        for (String key : List.of("settings", "profile", "rumors", "state", "writes", "ring-quorum"))
+        for (String key : List.of("settings", "profile", "rumors", "state", "writes", "ring-quorum", "transport"))
             if (root.has(key)) throw root.error(key + " applies only to the native protocol, not to " + chosen);
         return others.get(chosen);
     }

@@ -58,13 +58,7 @@ public final class ScenarioRun {
     public ScenarioRun(Scenario scenario) {
         this.scenario = scenario;
         sim = Simulation.of(scenario.seed);
-        factory = new NodeFactory(
-                scenario.settings,
-                scenario.rumors,
-                scenario.protocolSettings,
-                scenario.clusters,
-                scenario.protocol,
-                scenario.encrypted);
+        factory = new NodeFactory(scenario);
         runMetrics = new RunMetrics(sim, factory, scenario.expect);
         sim.observe(runMetrics);
         sim.network().link(scenario.link);
@@ -281,6 +275,11 @@ public final class ScenarioRun {
             if (i != host.index() && !hasLeft(sim.hosts().get(i)))
                 seeds.add(sim.hosts().get(i));
         join(host, seeds.isEmpty() ? List.of(sim.hosts().get(first)) : seeds);
+    }
+
+    /** Returns whether a host is among the first of its cluster, through which the others join. */
+    boolean isSeed(Host host) {
+        return host.index() / scenario.clusters <= scenario.seeds; // a seed joins through the host after the seeds
     }
 
     /** Makes a host leave gracefully, after it has handed off its keys. */

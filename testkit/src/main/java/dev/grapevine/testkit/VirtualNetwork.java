@@ -1,0 +1,90 @@
+package dev.grapevine.testkit;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.IpStack;
+import dev.grapevine.sim.Observer;
+import dev.grapevine.sim.Simulation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.random.RandomGeneratorFactory;
+
+/** What the clusters of one run share: the simulation, its time, its hosts and the numbering of faults. */
+final class VirtualNetwork {
+    /** Hosts are numbered from 0, so addresses from here on are free. */
+    private static final int FIRST_SPARE_ADDRESS = 1 << 23;
+
+    private final Simulation simulation;
+    private final VirtualTime time;
+    private final Map<Class<?>, Object> shared = new HashMap<>(); // never iterated
+    private final SplittableGenerator random;
+    private final List<VirtualHost> hosts = new ArrayList<>();
+    private final List<String> faults = new ArrayList<>();
+    private final Set<Integer> without;
+    private final List<Runnable> closeActions = new ArrayList<>();
+    private int nextSpareAddress = FIRST_SPARE_ADDRESS;
+
+    /** @param without the numbers of the faults that shrinking skips */
+    VirtualNetwork(long seed, Set<Integer> without) {
+        this.simulation = Simulation.of(seed);
+        this.time = new VirtualTime(simulation);
+        this.random = RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
+                .create(~seed);
+        this.without = Set.copyOf(without);
+        simulation.observe(new Observer() {
+            @Override
+            public void handled(long atNanos, Host host) {
+                VirtualDriver driver = hosts.get(host.index()).driver();
+                if (driver != null) driver.handled();
+            }
+        });
+    }
+
+    Simulation simulation() {
+        return simulation;
+    }
+
+    VirtualTime time() {
+        return time;
+    }
+
+    VirtualHost addHost() {
+        hosts.add(new VirtualHost(simulation, time, shared, random.split()));
+        return hosts.getLast();
+    }
+
+    /** Returns addresses that no host has had. */
+    List<Address> spareAddresses(IpStack stack) {
+        return stack.addresses(nextSpareAddress++);
+    }
+
+    /** Numbers a fault, and returns false if shrinking skips it. */
+    boolean fault(String description) {
+        int index = faults.size();
+        boolean injected = !without.contains(index);
+        faults.add("#" + index + " at " + seconds() + ": " + description + (injected ? "" : " (skipped)"));
+        return injected;
+    }
+
+    List<String> faults() {
+        return faults;
+    }
+
+    String seconds() {
+        return String.format(Locale.ROOT, "%.3f s", simulation.nowNanos() / 1e9);
+    }
+
+    void onClose(Runnable action) {
+        closeActions.add(action);
+    }
+
+    void close() {
+        closeActions.forEach(Runnable::run);
+        time.close();
+    }
+}
