@@ -1,5 +1,6 @@
 package dev.grapevine.membership;
 
+import java.util.Objects;
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param minProtocol oldest supported version of the native protocol, {@code 1..255}
  * @param maxProtocol newest supported version, {@code minProtocol..255}
  * @param rings the rings that it takes part in
+ * @param alternateAddress a dual-stack member's address in the other family, for peers that lack the family of {@code
+ *     address}; null if it has none
  */
 public record Member(
         String name,
@@ -28,7 +31,8 @@ public record Member(
         Tags tags,
         int minProtocol,
         int maxProtocol,
-        List<OpenRing> rings) {
+        List<OpenRing> rings,
+        @Nullable Address alternateAddress) {
     /** Maximum size in bytes of a name in UTF-8. */
     public static final int MAX_NAME_BYTES = 128;
 
@@ -44,7 +48,7 @@ public record Member(
     private static final long MAX_PLAUSIBLE_GENERATION = 1L << 43; // milliseconds until the year 2248
     private static final long MAX_PLAUSIBLE_STEP = 1L << 20;
 
-    /** Creates a member without rings. */
+    /** Creates a member without rings or an alternate address. */
     public Member(
             String name,
             long generation,
@@ -54,7 +58,7 @@ public record Member(
             Tags tags,
             int minProtocol,
             int maxProtocol) {
-        this(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, List.of());
+        this(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, List.of(), null);
     }
 
     public Member {
@@ -68,6 +72,9 @@ public record Member(
             throw new IllegalArgumentException("generation must be in 0.." + MAX_GENERATION + ": " + generation);
         if (incarnation < 0 || incarnation > MAX_INCARNATION)
             throw new IllegalArgumentException("incarnation must be in 0.." + MAX_INCARNATION + ": " + incarnation);
+        if (alternateAddress != null && alternateAddress.v6() == address.v6())
+            throw new IllegalArgumentException(
+                    "alternateAddress must not be of the same family as " + address + ": " + alternateAddress);
         if (minProtocol < 1 || maxProtocol < minProtocol || maxProtocol > 255)
             throw new IllegalArgumentException(
                     "minProtocol..maxProtocol must be a range in 1..255: " + minProtocol + ".." + maxProtocol);
@@ -85,7 +92,8 @@ public record Member(
                         && maxProtocol == member.maxProtocol
                         && name.equals(member.name)
                         && address.equals(member.address)
-                        && tags.equals(member.tags)
+                        && Objects.equals(alternateAddress, member.alternateAddress)
+ && tags.equals(member.tags)
                         && rings.equals(member.rings);
     }
 
@@ -102,25 +110,36 @@ public record Member(
         return status == Status.ALIVE || status == Status.SUSPECT;
     }
 
+    /** Returns whether {@code other} is this member's address or its alternate address. */
+    public boolean hasAddress(Address other) {
+        return other.equals(address) || other.equals(alternateAddress);
+    }
+
     /** Returns a copy with a different status and incarnation. */
     public Member withStatus(Status status, long incarnation) {
         if (status == this.status && incarnation == this.incarnation) return this; // preserves interning
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings);
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
     }
 
     /** Returns a copy with different tags and incarnation. */
     public Member withTags(Tags tags, long incarnation) {
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings);
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
     }
 
     /** Returns a copy with different rings. */
     public Member withRings(List<OpenRing> rings) {
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings);
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
     }
 
-    /** Returns a copy with a different address and incarnation. */
+    /** Returns a copy with a different address and incarnation. An alternate address of the same family is dropped. */
     public Member withAddress(Address address, long incarnation) {
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings);
+        Address alternate = address.v6() == this.address.v6() ? alternateAddress : null;
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternate);
+    }
+
+    /** Returns a copy with a different alternate address; null for none. */
+    public Member withAlternateAddress(@Nullable Address alternate) {
+        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternate);
     }
 
     /**
@@ -136,7 +155,7 @@ public record Member(
 
     /** Returns this member as alive in the given generation, with incarnation 0. */
     public Member withGeneration(long generation) {
-        return new Member(name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol, rings);
+        return new Member(name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.grapevine.swim;
 
+import java.util.Comparator;
+import java.util.Objects;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -34,6 +36,7 @@ final class LocalMember {
     private final SeedList seeds;
     private List<Address> interfaces = List.of(); // set if this node listens on the wildcard address
     private boolean addressConfirmed; // whether a peer has reported one of the listen addresses as our source address
+    private boolean alternateConfirmed; // the same for the other address family
     private @Nullable Address observedAddress; // the source address that a peer last reported for our packets
     private @Nullable Member conflicting; // the member that holds our name; if set, this node is excluded
     private long conflictingSeenNanos; // when that member was last heard of
@@ -64,17 +67,31 @@ final class LocalMember {
      * Sets the listen addresses. The node advertises the first one that a peer reports as the source of its packets. If
      * the advertised address has disappeared, it switches to the one with the longest common prefix immediately.
      */
-    void setListenAddresses(List<Address> interfaces) {
+    void setListenAddresses(List<Address> interfaces, List<Address> preferred) {
         this.interfaces = interfaces;
-        Address advertised = context.self.member.address();
-        addressConfirmed = observedAddress != null && interfaces.contains(observedAddress);
-        if (addressConfirmed && observedAddress != null && !observedAddress.equals(advertised)) moveTo(observedAddress);
-        else if (!addressConfirmed && !interfaces.isEmpty() && !interfaces.contains(advertised))
-            moveTo(Collections.min(
-                    interfaces,
-                    (a, b) -> a.high() == b.high()
-                            ? Long.compareUnsigned(a.low() ^ advertised.low(), b.low() ^ advertised.low())
-                            : Long.compareUnsigned(a.high() ^ advertised.high(), b.high() ^ advertised.high())));
+        if (interfaces.isEmpty()) return;
+        Member self = context.self.member;
+        Address address = self.address();
+        if (!interfaces.contains(address)) addressConfirmed = false;
+        if (!addressConfirmed && observedAddress != null && interfaces.contains(observedAddress)) {
+            addressConfirmed = true;
+            address = observedAddress;
+        } else if (!interfaces.contains(address)) address = closestTo(address);
+        Address alternate = self.alternateAddress();
+        if (alternate == null || alternate.v6() == address.v6() || !interfaces.contains(alternate)) {
+            boolean v6 = !address.v6();
+            alternate = preferred.stream().filter(other -> other.v6() == v6).findFirst().orElse(null);
+            alternateConfirmed = false;
+        }
+        moveTo(address, alternate);
+    }
+
+    private Address closestTo(Address lost) {
+        return Collections.min(
+                interfaces,
+                Comparator.comparing((Address other) -> other.v6() != lost.v6())
+                        .thenComparing(other -> other.high() ^ lost.high(), Long::compareUnsigned)
+                        .thenComparing(other -> other.low() ^ lost.low(), Long::compareUnsigned));
     }
 
     /** Handles a peer's report of this node's source address. */
@@ -83,14 +100,24 @@ final class LocalMember {
         for (Address local : interfaces)
             if (local.withPort(0).equals(peer.address().withPort(0))) return;
         observedAddress = address;
-        if (addressConfirmed || !interfaces.contains(address)) return; // the packet went through a NAT
-        addressConfirmed = true;
-        if (!address.equals(context.self.member.address())) moveTo(address);
+        if (!interfaces.contains(address)) return; // the packet went through a NAT
+        Member self = context.self.member;
+        boolean isOtherFamily = address.v6() != self.address().v6();
+        if (!addressConfirmed) {
+            addressConfirmed = true;
+            moveTo(address, isOtherFamily ? self.address() : self.alternateAddress());
+        } else if (isOtherFamily && !alternateConfirmed) {
+            alternateConfirmed = true;
+            moveTo(self.address(), address);
+        }
     }
 
-    private void moveTo(Address address) {
-        Member next = context.self.member.supersede(context.self.member.incarnation());
-        announce(next.withAddress(address, next.incarnation()));
+    private void moveTo(Address address, @Nullable Address alternate) {
+        Member self = context.self.member;
+        if (self.status() == Status.LEFT) return;
+        if (address.equals(self.address()) && Objects.equals(alternate, self.alternateAddress())) return;
+        Member next = self.supersede(self.incarnation());
+        announce(next.withAddress(address, next.incarnation()).withAlternateAddress(alternate));
     }
 
     /** Increments this node's incarnation and gossips it. */
@@ -168,6 +195,7 @@ final class LocalMember {
 
     private static boolean hasSameAddressAndTags(Member claim, Member self) {
         return claim.address().equals(self.address())
+                && Objects.equals(claim.alternateAddress(), self.alternateAddress())
                 && claim.tags().equals(self.tags())
                 && claim.rings().equals(self.rings());
     }

@@ -37,12 +37,20 @@ public sealed interface MemberCommand extends Command {
     record SetAddress(Address address) implements MemberCommand {}
 
     /**
-     * Sets the addresses that this node listens on. It advertises the one that a peer reports as the source of its
-     * packets.
+     * Sets the addresses at which this node may be reached. It advertises the one that a peer reports as the source of
+     * its packets, and one of the other family as its alternate address.
+     *
+     * @param preferred those to choose from until a peer reports one, best first
      */
-    record SetListenAddresses(List<Address> interfaces) implements MemberCommand {
+    record SetListenAddresses(List<Address> interfaces, List<Address> preferred) implements MemberCommand {
         public SetListenAddresses {
             interfaces = List.copyOf(interfaces);
+            preferred = List.copyOf(preferred);
+        }
+
+        /** Sets addresses that are all equally plausible, best first. */
+        public SetListenAddresses(List<Address> interfaces) {
+            this(interfaces, interfaces);
         }
     }
 

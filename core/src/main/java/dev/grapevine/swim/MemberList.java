@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import java.util.Objects;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -133,6 +134,7 @@ final class MemberList {
         if (!before.isLive()) return Kind.RETURNED;
         if (before.generation() != after.generation()) return Kind.RESTARTED;
         boolean same = before.address().equals(after.address())
+                && Objects.equals(before.alternateAddress(), after.alternateAddress())
                 && before.tags().equals(after.tags())
                 && before.rings().equals(after.rings())
                 && before.minProtocol() == after.minProtocol()

@@ -31,6 +31,8 @@ final class MessageCodec {
     private static final Member MEMBER = new Member("-", 0, 0, Status.ALIVE, ADDRESS, Tags.NONE, 1, 1);
     private static final OpenRing RING = new OpenRing(0, 0, 0);
     private static final int HAS_RINGS = 0x80; // in a member's status byte
+    private static final int HAS_ALTERNATE = 0x40;
+    private static final int STATUS_MASK = 0x3F;
     private static final FailureReport REPORT = new FailureReport("", List.of(), List.of(), 0, 0);
     private static final FailureReport.Probe PROBE = new FailureReport.Probe(ProbeType.UDP, ProbeResult.ACK, 0);
     private static final int[] NONE = {};
@@ -181,9 +183,10 @@ final class MessageCodec {
     }
 
     private static Member member(Member member, Fields f, UnaryOperator<Member> onMember) {
-        int flags = f.u8(member.status().ordinal() | (member.rings().isEmpty() ? 0 : HAS_RINGS));
-        f.check((flags & ~HAS_RINGS) < STATUSES.size());
-        Status status = STATUSES.get(flags & ~HAS_RINGS);
+        Address alternate = member.alternateAddress();
+        int flags = f.u8(member.status().ordinal() | (member.rings().isEmpty() ? 0 : HAS_RINGS) | (alternate == null ? 0 : HAS_ALTERNATE));
+        f.check((flags & STATUS_MASK) < STATUSES.size());
+        Status status = STATUSES.get(flags & STATUS_MASK);
         String name = name(member.name(), f);
         long generation = generation(member.generation(), f);
         long incarnation = incarnation(member.incarnation(), f);
@@ -194,9 +197,11 @@ final class MessageCodec {
         List<OpenRing> rings = (flags & HAS_RINGS) == 0
                 ? List.of()
                 : f.list(member.rings(), OpenRing.MAX_PER_MEMBER, 8, RING, MessageCodec::ring);
+        if ((flags & HAS_ALTERNATE) != 0) alternate = f.reachable(alternate == null ? ADDRESS : alternate);
         if (!f.isReading()) return member;
+        f.check(alternate == null || alternate.v6() != address.v6());
         f.check(rings.isEmpty() == ((flags & HAS_RINGS) == 0));
-        return onMember.apply(new Member(name, generation, incarnation, status, address, tags, min, max, rings));
+        return onMember.apply(new Member(name, generation, incarnation, status, address, tags, min, max, rings, alternate));
     }
 
     private static OpenRing ring(OpenRing ring, Fields f) {

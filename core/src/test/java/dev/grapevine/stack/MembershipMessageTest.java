@@ -56,6 +56,7 @@ class MembershipMessageTest {
                 new Message.ConfirmRequest("a", 1, 2),
                 new Message.Join(member(1), address(2)),
                 new Message.Join(EXTREME_MEMBER, EXTREME_MEMBER.address()),
+                new Message.MemberRecord(EXTREME_MEMBER.withAlternateAddress(address(1))),
                 new Message.ObservedAddress(EXTREME_MEMBER.address()),
                 new Message.Overlay(EXTREME_MEMBER, new HyParView.Message.ForwardJoin(address(1), 6)),
                 new Message.Overlay(
