@@ -7,10 +7,11 @@ metadata:
 spec:
   clusterIP: None # headless: the name resolves to all pods
   publishNotReadyAddresses: true # a pod becomes ready only after it has found the others
+  ipFamilyPolicy: PreferDualStack # IPv4, IPv6 or both, whichever the cluster has
   selector: {app: flags}
   ports:
     - {name: gossip-udp, port: 7946, protocol: UDP}
-    - {name: gossip-tcp, port: 7946, protocol: TCP}
+    - {name: gossip-tcp, port: 7946, protocol: TCP, appProtocol: tcp} # so that a service mesh does not guess
 ---
 apiVersion: v1
 kind: Service
@@ -20,7 +21,7 @@ metadata:
 spec:
   selector: {app: flags}
   ports:
-    - {name: http, port: 80, targetPort: http}
+    - {name: http, port: 80, targetPort: http, appProtocol: http}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -55,7 +56,11 @@ spec:
         - name: flags
           image: registry.example.org/flags:1
           env:
-            - {name: GRAPEVINE_BIND, value: "0.0.0.0:7946"}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            - {name: GRAPEVINE_CLUSTER, value: "flags.$(POD_NAMESPACE)"} # staging never merges with production
+            - {name: GRAPEVINE_BIND, value: "[::]:7946"} # all address families of the pod, also if that is only IPv4
             - {name: GRAPEVINE_SEEDS, value: flags-members}
             - name: GRAPEVINE_ENCRYPTION_KEY
               valueFrom:

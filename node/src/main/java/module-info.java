@@ -10,6 +10,7 @@ module dev.grapevine {
     exports dev.grapevine;
     exports dev.grapevine.runtime to
             dev.grapevine.testkit,
+            dev.grapevine.spring,
             dev.grapevine.serf,
             dev.grapevine.redis,
             dev.grapevine.cassandra,

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.MembershipEvent.Isolated;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -12,8 +13,12 @@ import dev.grapevine.membership.MembershipEvent.Rejoined;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationEnded;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationStarted;
 import dev.grapevine.stack.NodeEvent.PacketsRejected;
+import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.topic.TopicEvent;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.TransportSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -59,8 +64,20 @@ final class EventLogger {
         this.log = log;
     }
 
-    void started(String text) {
-        write(Level.INFO, text);
+    void started(Address bound, NodeSettings settings) {
+        TransportSettings transport = settings.transport();
+        boolean hasKey = settings.keys() != null;
+        write(
+                Level.INFO,
+                "listening on " + bound + (transport.mode() == TransportMode.TCP ? " (TCP only)" : "")
+                        + (bound.equals(settings.address()) ? "" : ", advertising " + settings.address())
+                        + ", cluster \"" + settings.cluster() + "\", "
+                        + (hasKey && transport.encryption() != EncryptionMode.ACCEPT ? "encrypted" : "plaintext"));
+        if (hasKey && transport.encryption() != EncryptionMode.REQUIRE)
+            write(
+                    Level.WARN,
+                    "encryption mode " + transport.encryption().name().toLowerCase(Locale.ROOT)
+                            + ": this node accepts plaintext, so its key keeps nobody out. Finish switching encryption on or off");
     }
 
     void onEvent(Event event) {

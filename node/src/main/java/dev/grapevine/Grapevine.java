@@ -21,13 +21,14 @@ import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.SyncCommand;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.EncryptionKeys;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -669,6 +670,18 @@ public final class Grapevine implements AutoCloseable {
             return this;
         }
 
+        /** Selects the IP protocols: UDP and TCP (the default), or TCP only, in which case no UDP socket is opened. */
+        public Builder transport(TransportMode mode) {
+            config.transport = config.transport.withMode(Objects.requireNonNull(mode, "transport must not be null"));
+            return this;
+        }
+
+        /** Caps path MTU discovery at this UDP payload, {@code 548..8952} bytes; the default is 1,400. */
+        public Builder maxPacketBytes(int bytes) {
+            config.transport = config.transport.withMaxPacketBytes(bytes);
+            return this;
+        }
+
         /**
          * Adds seeds to join through, as {@code host:port} or {@code [v6]:port}; one string may hold a comma-separated
          * list. The default port is this node's own. The node re-resolves host names and retries indefinitely.
@@ -715,21 +728,18 @@ public final class Grapevine implements AutoCloseable {
         /**
          * Like {@link #encryptionKey(byte[])}, with a Base64 key as printed by {@code grapevine keygen}.
          *
-         * @param base64 32 bytes in Base64
+         * @param text 32 bytes in Base64, or 64 hexadecimal digits
          * @throws IllegalArgumentException if it is invalid; the message does not include the key
          */
-        public Builder encryptionKey(String base64) {
-            Objects.requireNonNull(base64, "encryptionKey must not be null");
-            byte[] key;
-            try {
-                key = Base64.getDecoder().decode(base64.strip());
-            } catch (IllegalArgumentException e) {
-                key = new byte[0];
-            }
-            if (key.length != 32)
-                throw new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; generate one with"
-                        + " \"grapevine keygen\" or \"openssl rand -base64 32\"");
-            return encryptionKey(key);
+        public Builder encryptionKey(String text) {
+            return encryptionKey(NodeConfig.parseKey(Objects.requireNonNull(text, "encryptionKey must not be null")));
+        }
+
+        /** Sets how a node with a key treats plaintext, to switch encryption on or off; the default is {@code REQUIRE}. */
+        public Builder encryptionMode(EncryptionMode mode) {
+            config.transport =
+                    config.transport.withEncryption(Objects.requireNonNull(mode, "encryptionMode must not be null"));
+            return this;
         }
 
         /**

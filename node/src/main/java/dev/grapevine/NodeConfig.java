@@ -7,10 +7,13 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +45,7 @@ final class NodeConfig {
     @Nullable
     String advertised;
 
+    TransportSettings transport = TransportSettings.DEFAULT;
     Tags tags = Tags.NONE;
 
     @Nullable
@@ -72,6 +76,20 @@ final class NodeConfig {
 
     NodeConfig(String name) {
         this.name = name;
+    }
+
+    static byte[] parseKey(String text) {
+        String stripped = text.strip();
+        try {
+            byte[] key = stripped.length() == 2 * EncryptionKeys.KEY_BYTES
+                    ? HexFormat.of().parseHex(stripped)
+                    : Base64.getDecoder().decode(stripped);
+            if (key.length == EncryptionKeys.KEY_BYTES) return key;
+        } catch (IllegalArgumentException e) {
+            // Not passed on, since its message quotes the key.
+        }
+        throw new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; generate one with"
+                + " \"grapevine keygen\" or \"openssl rand -base64 32\"");
     }
 
     /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */

@@ -19,7 +19,7 @@ import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.EncryptionMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -49,7 +49,7 @@ final class NodeLauncher {
     }
 
     private <T> T withBinding(Function<Binding, T> starter) {
-        try (Binding binding = Environment.current().bind(config.name, config.bind)) {
+        try (Binding binding = Environment.current().bind(config.name, config.bind, config.transport.mode())) {
             if (binding.isSimulated() && config.executor != null)
                 throw new IllegalArgumentException(
                         "executor cannot be set in a simulation, which runs listeners in virtual time");
@@ -83,6 +83,8 @@ final class NodeLauncher {
             throw new IllegalArgumentException(
                     "a node on " + advertised + " needs an encryptionKey, or allowPlaintext to run unencrypted");
         }
+        if (config.keys == null && config.transport.encryption() != EncryptionMode.REQUIRE)
+            throw new IllegalArgumentException("encryptionMode needs an encryptionKey");
         MembershipSettings membership = MembershipSettings.of(config.profile);
         if (config.probeInterval != null) membership = membership.probeInterval(config.probeInterval);
         if (config.suspicionTimeout != null) membership = membership.suspicionTimeout(config.suspicionTimeout);
@@ -105,7 +107,7 @@ final class NodeLauncher {
                 new RumorSettings(periodNanos, config.fanout, config.gossipMode, false),
                 store == null ? List.of() : store.addresses(),
                 config.protocolsFor(binding.heapBytes()).withPersistState(store != null),
-                TransportSettings.DEFAULT));
+                config.transport));
     }
 
     private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {
@@ -127,9 +129,7 @@ final class NodeLauncher {
                 recorder = Recorder.open(config.recording, NodeMachine.KIND, config.name, randomSeed, settings);
             Machine hosted = recorder == null ? machine : recorder.wrap(machine);
             if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store);
-            if (logger != null)
-                logger.started("listening on " + binding.address() + ", cluster \"" + config.cluster + "\", "
-                        + (config.keys == null ? "plaintext" : "encrypted"));
+            if (logger != null) logger.started(binding.address(), settings);
             driver = binding.run(hosted, driverSettings(), router);
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);

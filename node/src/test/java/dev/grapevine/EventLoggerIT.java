@@ -10,11 +10,16 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.runtime.DatagramFilter;
+import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.stack.NodeEvent.PacketsRejected;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.slf4j.event.Level;
 
@@ -44,6 +49,19 @@ class EventLoggerIT {
         assertThat(next()).isEqualTo("INFO new members: b");
         assertThat(next()).isEqualTo("WARN b failed: no probe was answered (reported by c)");
         assertThat(next()).isEqualTo("WARN dropped 3 packets from 127.0.0.1:7946: encrypted with an unknown key");
+    }
+
+    @Test
+    void aNodeThatAcceptsPlaintextDespiteItsKeySaysSo() throws Exception {
+        UnaryOperator<NodeSettings> logged = settings -> {
+            logger.started(settings.address(), settings);
+            return settings;
+        };
+        new SocketEnvironment(null, DatagramFilter.NONE, null, logged)
+                .start(Grapevine.builder("a").encryptionKey(new byte[32]).encryptionMode(EncryptionMode.PREFER)::start)
+                .kill();
+        assertThat(next()).startsWith("INFO listening on").endsWith("encrypted");
+        assertThat(next()).startsWith("WARN encryption mode prefer: this node accepts plaintext");
     }
 
     @Test

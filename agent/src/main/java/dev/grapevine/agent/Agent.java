@@ -13,6 +13,9 @@ import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Route;
 import dev.grapevine.core.Address;
+import dev.grapevine.runtime.HostName;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -88,6 +91,8 @@ public final class Agent implements AutoCloseable {
         return String.valueOf(message)
                 .replace("an encryptionKey", "a key")
                 .replace("encryptionKey", "key")
+                .replace("encryptionMode", "encryption-mode")
+                .replace("maxPacketBytes", "max-packet-bytes")
                 .replace("allowPlaintext", "allow-plaintext")
                 .replace("dataDirectory", "data-directory");
     }
@@ -97,6 +102,9 @@ public final class Agent implements AutoCloseable {
         Grapevine.Builder builder = Grapevine.builder(name.isEmpty() ? hostName() : name)
                 .cluster(settings.getString("cluster"))
                 .bind(settings.getString("bind"))
+                .transport(settings.getEnum("transport", TransportMode.class))
+                .maxPacketBytes(Math.clamp(settings.getLong("max-packet-bytes"), 0, Integer.MAX_VALUE))
+                .encryptionMode(settings.getEnum("encryption-mode", EncryptionMode.class))
                 .seeds(settings.getList("join").toArray(String[]::new))
                 .tags(settings.tags());
         if (!settings.getString("advertise").isEmpty()) builder.advertise(settings.getString("advertise"));
@@ -108,11 +116,8 @@ public final class Agent implements AutoCloseable {
     }
 
     private static String hostName() {
-        try {
-            return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException e) {
-            throw new IllegalArgumentException("cannot determine the host name: set --name");
-        }
+        return HostName.find()
+                .orElseThrow(() -> new IllegalArgumentException("cannot determine the host name: set --name"));
     }
 
     private static @Nullable InetSocketAddress address(Settings settings, String name, int port) {
@@ -163,7 +168,7 @@ public final class Agent implements AutoCloseable {
                     () -> new DnsServer(dnsAddress, new DnsResolver(catalog, settings.getLong("dns.ttl"))));
             resources.add(server);
             dnsPort = server.port();
-            dns = dnsAddress.getAddress().getHostAddress() + ":" + dnsPort;
+            dns = Address.of(dnsAddress.getAddress().getAddress(), dnsPort).toString();
         }
     }
 

@@ -31,8 +31,11 @@ public final class Settings {
             datacenter = dc1     # reported to Consul clients
             bind = "127.0.0.1"   # gossip address, UDP and TCP; the default port is 7946
             advertise = ""       # the address that others use, if it differs
+            transport = auto     # auto: UDP and TCP; tcp: no UDP socket is opened
+            max-packet-bytes = 1400 # the largest UDP payload that path MTU discovery tries
             join = []            # seeds: HOST:PORT, or a name that stands for all its addresses
-            key = ""             # 32 bytes in Base64, equal on all members: grapevine keygen
+            key = ""             # 32 bytes in Base64 or hex, equal on all members: grapevine keygen
+            encryption-mode = require # accept, prefer, require: the stages of switching encryption on
             allow-plaintext = false # run without a key on an address other than loopback
             data-directory = ""  # empty to persist nothing
             tags {}              # attributes of this member that all others see
@@ -143,6 +146,21 @@ public final class Settings {
 
     long getLong(String name) {
         return config.getLong(name);
+    }
+
+    /**
+     * Returns the constant that a setting names, in any case.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    <E extends Enum<E>> E getEnum(String name, Class<E> type) {
+        List<String> choices = new ArrayList<>();
+        for (E constant : type.getEnumConstants()) {
+            if (constant.name().equalsIgnoreCase(getString(name))) return constant;
+            choices.add(constant.name().toLowerCase(Locale.ROOT));
+        }
+        throw new IllegalArgumentException(
+                name + " = " + getString(name) + " is not one of " + String.join(", ", choices));
     }
 
     List<String> getList(String name) {

@@ -1,10 +1,10 @@
 package dev.grapevine.membership;
 
-import java.util.Objects;
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +93,7 @@ public record Member(
                         && name.equals(member.name)
                         && address.equals(member.address)
                         && Objects.equals(alternateAddress, member.alternateAddress)
- && tags.equals(member.tags)
+                        && tags.equals(member.tags)
                         && rings.equals(member.rings);
     }
 
@@ -118,28 +118,60 @@ public record Member(
     /** Returns a copy with a different status and incarnation. */
     public Member withStatus(Status status, long incarnation) {
         if (status == this.status && incarnation == this.incarnation) return this; // preserves interning
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
+        return new Member(
+                name,
+                generation,
+                incarnation,
+                status,
+                address,
+                tags,
+                minProtocol,
+                maxProtocol,
+                rings,
+                alternateAddress);
     }
 
     /** Returns a copy with different tags and incarnation. */
     public Member withTags(Tags tags, long incarnation) {
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
+        return new Member(
+                name,
+                generation,
+                incarnation,
+                status,
+                address,
+                tags,
+                minProtocol,
+                maxProtocol,
+                rings,
+                alternateAddress);
     }
 
     /** Returns a copy with different rings. */
     public Member withRings(List<OpenRing> rings) {
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
+        return new Member(
+                name,
+                generation,
+                incarnation,
+                status,
+                address,
+                tags,
+                minProtocol,
+                maxProtocol,
+                rings,
+                alternateAddress);
     }
 
     /** Returns a copy with a different address and incarnation. An alternate address of the same family is dropped. */
     public Member withAddress(Address address, long incarnation) {
         Address alternate = address.v6() == this.address.v6() ? alternateAddress : null;
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternate);
+        return new Member(
+                name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternate);
     }
 
     /** Returns a copy with a different alternate address; null for none. */
     public Member withAlternateAddress(@Nullable Address alternate) {
-        return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternate);
+        return new Member(
+                name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternate);
     }
 
     /**
@@ -155,7 +187,8 @@ public record Member(
 
     /** Returns this member as alive in the given generation, with incarnation 0. */
     public Member withGeneration(long generation) {
-        return new Member(name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
+        return new Member(
+                name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
     }
 
     /**

@@ -1,7 +1,5 @@
 package dev.grapevine.swim;
 
-import java.util.Comparator;
-import java.util.Objects;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -11,7 +9,9 @@ import dev.grapevine.swim.Message.Update;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +80,10 @@ final class LocalMember {
         Address alternate = self.alternateAddress();
         if (alternate == null || alternate.v6() == address.v6() || !interfaces.contains(alternate)) {
             boolean v6 = !address.v6();
-            alternate = preferred.stream().filter(other -> other.v6() == v6).findFirst().orElse(null);
+            alternate = preferred.stream()
+                    .filter(other -> other.v6() == v6)
+                    .findFirst()
+                    .orElse(null);
             alternateConfirmed = false;
         }
         moveTo(address, alternate);

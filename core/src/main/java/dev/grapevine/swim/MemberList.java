@@ -1,6 +1,5 @@
 package dev.grapevine.swim;
 
-import java.util.Objects;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -14,6 +13,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** This node's member list. Merges updates from any source and publishes the resulting changes. */

@@ -156,7 +156,8 @@ public final class Membership {
             case MemberCommand.Leave() -> leave();
             case MemberCommand.SetTags(Tags tags) -> changeSelf(context.self.member.address(), tags);
             case MemberCommand.SetAddress(Address address) -> changeSelf(address, context.self.member.tags());
-            case MemberCommand.SetListenAddresses(List<Address> interfaces, List<Address> preferred) -> self.setListenAddresses(interfaces, preferred);
+            case MemberCommand.SetListenAddresses(List<Address> interfaces, List<Address> preferred) ->
+                self.setListenAddresses(interfaces, preferred);
             case MemberCommand.ForceLeave(String name) -> memberList.forceLeave(name);
         }
     }

@@ -184,7 +184,9 @@ final class MessageCodec {
 
     private static Member member(Member member, Fields f, UnaryOperator<Member> onMember) {
         Address alternate = member.alternateAddress();
-        int flags = f.u8(member.status().ordinal() | (member.rings().isEmpty() ? 0 : HAS_RINGS) | (alternate == null ? 0 : HAS_ALTERNATE));
+        int flags = f.u8(member.status().ordinal()
+                | (member.rings().isEmpty() ? 0 : HAS_RINGS)
+                | (alternate == null ? 0 : HAS_ALTERNATE));
         f.check((flags & STATUS_MASK) < STATUSES.size());
         Status status = STATUSES.get(flags & STATUS_MASK);
         String name = name(member.name(), f);
@@ -201,7 +203,8 @@ final class MessageCodec {
         if (!f.isReading()) return member;
         f.check(alternate == null || alternate.v6() != address.v6());
         f.check(rings.isEmpty() == ((flags & HAS_RINGS) == 0));
-        return onMember.apply(new Member(name, generation, incarnation, status, address, tags, min, max, rings, alternate));
+        return onMember.apply(
+                new Member(name, generation, incarnation, status, address, tags, min, max, rings, alternate));
     }
 
     private static OpenRing ring(OpenRing ring, Fields f) {

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.util.function.Supplier;
 
@@ -12,9 +13,10 @@ public interface Environment {
      *
      * @param name of the machine
      * @param address the requested address
+     * @param mode the protocols to open sockets for
      * @throws IOException if the address cannot be bound
      */
-    Binding bind(String name, Address address) throws IOException;
+    Binding bind(String name, Address address, TransportMode mode) throws IOException;
 
     /** Runs a task; nodes that it starts on this thread run in this environment. */
     default <T> T start(Supplier<T> task) {

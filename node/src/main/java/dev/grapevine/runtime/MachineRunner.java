@@ -12,7 +12,6 @@ import dev.grapevine.core.RejectedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
-import java.nio.channels.SelectionKey;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +35,7 @@ final class MachineRunner implements LoopHandler {
     private final MachineObserver observer;
     private final ChangeNotifier signal;
     private final TcpSockets tcp;
-    private final UdpSocket udp;
-    private final DatagramChannel channel;
+    private final @Nullable UdpSocket udp;
     private final DeadlineHeap.Alarm<LoopHandler> alarm = new DeadlineHeap.Alarm<>(this);
     private final Map<Long, CompletableFuture<Object>> pendingCommands = new HashMap<>();
     private final long startNanos;
@@ -65,8 +63,8 @@ final class MachineRunner implements LoopHandler {
         this.dispatcher = dispatcher;
         this.observer = observer;
         this.signal = signal;
-        this.channel = sockets.datagrams();
-        this.udp = new UdpSocket(this, channel, settings.filter);
+        DatagramChannel datagrams = sockets.datagrams();
+        this.udp = datagrams == null ? null : new UdpSocket(this, datagrams, settings.filter);
         this.tcp = new TcpSockets(this, sockets.listener());
         this.startNanos = loop.nowNanos();
         this.reportedNanos = startNanos;
@@ -90,7 +88,7 @@ final class MachineRunner implements LoopHandler {
 
     void start() throws IOException {
         reportedPauseNanos = loop.totalPauseNanos();
-        loop.register(channel, SelectionKey.OP_READ, udp);
+        if (udp != null) udp.start();
         tcp.start();
         schedule();
     }
@@ -221,7 +219,10 @@ final class MachineRunner implements LoopHandler {
 
     private void perform(Effect effect) {
         switch (effect) {
-            case Effect.SendDatagram(Address to, ByteBuffer packet) -> udp.send(to, packet);
+            case Effect.SendDatagram(Address to, ByteBuffer packet) -> {
+                if (udp != null) udp.send(to, packet);
+                else counters.add(Counter.DROPPED_SEND_FAILED, 1);
+            }
             case Effect.OpenStream(long stream, Address to, long timeoutNanos) -> tcp.open(stream, to, timeoutNanos);
             // A missing connection has just failed; the machine gets that as its next input.
             case Effect.WriteStream(long stream, ByteBuffer bytes) -> {
@@ -252,7 +253,7 @@ final class MachineRunner implements LoopHandler {
         open = false;
         loop.deadlines().remove(alarm);
         try {
-            udp.close();
+            if (udp != null) udp.close();
         } catch (IOException e) {
             RuntimeLog.LOG.warn("{}: failed to close the UDP socket", settings.name, e);
         }

@@ -3,6 +3,7 @@ package dev.grapevine.runtime;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Machine;
 import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.function.Supplier;
@@ -23,12 +24,12 @@ public final class SocketBinding implements Binding, AutoCloseable {
     }
 
     /**
-     * Binds UDP and TCP to the same port.
+     * Binds the sockets; see {@link Sockets#bindDualStack}.
      *
      * @throws IOException if the address is not local or the port is in use
      */
-    static SocketBinding bind(SocketEnvironment environment, Address at) throws IOException {
-        Sockets sockets = Sockets.bind(at);
+    static SocketBinding bind(SocketEnvironment environment, Address at, TransportMode mode) throws IOException {
+        Sockets sockets = Sockets.bindDualStack(at, mode);
         try {
             EventLoop configured = environment.loop();
             return new SocketBinding(

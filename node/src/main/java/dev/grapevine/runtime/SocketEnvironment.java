@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,7 @@ public record SocketEnvironment(
     }
 
     @Override
-    public SocketBinding bind(String name, Address bind) throws IOException {
-        return SocketBinding.bind(this, bind);
+    public SocketBinding bind(String name, Address bind, TransportMode mode) throws IOException {
+        return SocketBinding.bind(this, bind, mode);
     }
 }

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -8,6 +9,7 @@ import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The UDP socket and TCP listener of one machine. They are bound before the machine is created, since it needs its own
@@ -19,11 +21,11 @@ public final class Sockets implements AutoCloseable {
     private static final int BACKLOG = 1_024;
     private static final int BUFFER_BYTES = 1 << 20; // the kernel may cap it
 
-    private final DatagramChannel datagrams;
+    private final @Nullable DatagramChannel datagrams;
     private final ServerSocketChannel listener;
     private final Address address;
 
-    private Sockets(DatagramChannel datagrams, ServerSocketChannel listener, Address address) {
+    private Sockets(@Nullable DatagramChannel datagrams, ServerSocketChannel listener, Address address) {
         this.datagrams = datagrams;
         this.listener = listener;
         this.address = address;
@@ -36,11 +38,26 @@ public final class Sockets implements AutoCloseable {
      * @throws IOException if the address is not local or the port is in use
      */
     public static Sockets bind(Address at) throws IOException {
+        return bindBoth(at, false);
+    }
+
+    /**
+     * Like {@link #bind}, but either wildcard address stands for all address families that the host and the JVM have.
+     *
+     * @param mode with {@link TransportMode#TCP}, no UDP socket is opened
+     */
+    static Sockets bindDualStack(Address at, TransportMode mode) throws IOException {
+        if (mode == TransportMode.AUTO) return bindBoth(at, at.isWildcard());
+        ServerSocketChannel listener = listener(at, at.isWildcard());
+        return new Sockets(null, listener, at.withPort(listener.socket().getLocalPort()));
+    }
+
+    private static Sockets bindBoth(Address at, boolean allFamilies) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            DatagramChannel datagrams = datagrams(at);
+            DatagramChannel datagrams = datagrams(at, allFamilies);
             Address bound = boundTo(at, datagrams.getLocalAddress());
             try {
-                return new Sockets(datagrams, listener(bound), bound);
+                return new Sockets(datagrams, listener(bound, allFamilies), bound);
             } catch (IOException e) {
                 datagrams.close();
                 if (at.port() != 0 || attempt == ATTEMPTS) throw e;
@@ -56,12 +73,14 @@ public final class Sockets implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            datagrams.close();
+            if (datagrams != null) datagrams.close();
         } finally {
             listener.close();
         }
     }
 
+    /** Returns the UDP socket; null with {@link TransportMode#TCP}. */
+    @Nullable
     DatagramChannel datagrams() {
         return datagrams;
     }
@@ -70,35 +89,43 @@ public final class Sockets implements AutoCloseable {
         return listener;
     }
 
-    private static DatagramChannel datagrams(Address at) throws IOException {
-        DatagramChannel channel =
-                DatagramChannel.open(at.v6() ? StandardProtocolFamily.INET6 : StandardProtocolFamily.INET);
+    private static DatagramChannel datagrams(Address at, boolean allFamilies) throws IOException {
+        DatagramChannel channel = null;
         try {
+            channel = allFamilies ? DatagramChannel.open() : DatagramChannel.open(family(at));
             channel.configureBlocking(false);
             channel.setOption(StandardSocketOptions.SO_RCVBUF, BUFFER_BYTES);
             channel.setOption(StandardSocketOptions.SO_SNDBUF, BUFFER_BYTES);
-            channel.bind(NetAddresses.socketAddress(at));
+            channel.bind(local(at, allFamilies));
             return channel;
-        } catch (IOException e) {
-            channel.close();
+        } catch (IOException | UnsupportedOperationException e) {
+            if (channel != null) channel.close();
             throw withAddress(e, "UDP", at);
         }
     }
 
-    private static ServerSocketChannel listener(Address at) throws IOException {
-        ServerSocketChannel channel =
-                ServerSocketChannel.open(at.v6() ? StandardProtocolFamily.INET6 : StandardProtocolFamily.INET);
+    private static ServerSocketChannel listener(Address at, boolean allFamilies) throws IOException {
+        ServerSocketChannel channel = null;
         try {
+            channel = allFamilies ? ServerSocketChannel.open() : ServerSocketChannel.open(family(at));
             channel.configureBlocking(false);
-            channel.bind(NetAddresses.socketAddress(at), BACKLOG);
+            channel.bind(local(at, allFamilies), BACKLOG);
             return channel;
-        } catch (IOException e) {
-            channel.close();
+        } catch (IOException | UnsupportedOperationException e) {
+            if (channel != null) channel.close();
             throw withAddress(e, "TCP", at);
         }
     }
 
-    private static IOException withAddress(IOException e, String protocol, Address at) {
+    private static StandardProtocolFamily family(Address at) {
+        return at.v6() ? StandardProtocolFamily.INET6 : StandardProtocolFamily.INET;
+    }
+
+    private static InetSocketAddress local(Address at, boolean allFamilies) {
+        return allFamilies ? new InetSocketAddress(at.port()) : NetAddresses.socketAddress(at);
+    }
+
+    private static IOException withAddress(Exception e, String protocol, Address at) {
         IOException described = new BindException("cannot bind " + protocol + " " + at + ": " + e.getMessage());
         described.initCause(e);
         return described;

@@ -115,7 +115,7 @@ final class TcpSockets implements LoopHandler {
             outbound++;
             if (connected) runner.deliverLater(new Input.StreamConnected(id));
             else connection.connectWithin(timeoutNanos);
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
             if (channel != null) closeQuietly(channel);
             failOpen(id, reason(e));
         }
@@ -133,7 +133,8 @@ final class TcpSockets implements LoopHandler {
         if (message.contains("unreachable") || message.contains("No route")) return CloseReason.UNREACHABLE;
         if (message.contains("timed out")) return CloseReason.TIMED_OUT;
         if (e instanceof ConnectException) return CloseReason.REFUSED;
-        return e instanceof IllegalArgumentException ? CloseReason.UNREACHABLE : CloseReason.RESET;
+        // Unchecked exceptions stand for an address that this JVM cannot use, such as IPv6 on an IPv4 stack.
+        return e instanceof RuntimeException ? CloseReason.UNREACHABLE : CloseReason.RESET;
     }
 
     private static void configure(SocketChannel channel) throws IOException {

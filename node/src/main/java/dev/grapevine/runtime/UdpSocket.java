@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
+import java.nio.channels.SelectionKey;
 import org.jspecify.annotations.Nullable;
 
 /** The UDP socket of one machine. Used only on the event loop. */
@@ -24,6 +25,10 @@ final class UdpSocket implements LoopHandler {
         this.runner = runner;
         this.channel = channel;
         this.filter = filter;
+    }
+
+    void start() throws IOException {
+        runner.loop().register(channel, SelectionKey.OP_READ, this);
     }
 
     @Override

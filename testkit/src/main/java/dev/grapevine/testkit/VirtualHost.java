@@ -14,6 +14,7 @@ import dev.grapevine.sim.Host;
 import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.transport.TransportMode;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -48,7 +49,7 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     }
 
     @Override
-    public Binding bind(String name, Address bind) {
+    public Binding bind(String name, Address bind, TransportMode mode) {
         return this;
     }
 

@@ -32,7 +32,7 @@ class FullQueueTest {
         VirtualHost host = (VirtualHost) environments.on(replaced);
         replaced.kill();
         cluster.runFor(Duration.ofMillis(1));
-        Environment environment = (name, bind) -> proxy(Binding.class, (self, method, arguments) -> {
+        Environment environment = (name, bind, mode) -> proxy(Binding.class, (self, method, arguments) -> {
             Object result = method.invoke(host, arguments);
             return result instanceof Driver driver ? rejecting(driver) : result;
         });

@@ -1,9 +1,8 @@
 package dev.grapevine.agent.http;
 
+import dev.grapevine.runtime.HostName;
 import io.javalin.http.Context;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
@@ -104,10 +103,6 @@ public final class AuthFilter {
 
     /** Returns this host's name, if it has one. */
     public static Set<String> localHostNames() {
-        try {
-            return Set.of(InetAddress.getLocalHost().getHostName());
-        } catch (UnknownHostException e) {
-            return Set.of();
-        }
+        return HostName.find().map(Set::of).orElse(Set.of());
     }
 }

@@ -55,6 +55,32 @@ public final class AgentCommand implements Callable<Integer> {
     private @Nullable String bind;
 
     @Option(
+            names = "--advertise",
+            paramLabel = "HOST[:PORT]",
+            description =
+                    "The address, interface or host name at which others reach this agent, if it differs from --bind.")
+    private @Nullable String advertise;
+
+    @Option(
+            names = "--transport",
+            paramLabel = "auto|tcp",
+            description = "With tcp, no UDP socket is opened for gossip (default: auto).")
+    private @Nullable String transport;
+
+    @Option(
+            names = "--max-packet-bytes",
+            paramLabel = "BYTES",
+            description = "The largest UDP payload that path MTU discovery tries (default: 1400).")
+    private @Nullable Integer maxPacketBytes;
+
+    @Option(
+            names = "--encryption-mode",
+            paramLabel = "MODE",
+            description =
+                    "accept, prefer or require (default): the stages of switching encryption on by rolling restarts.")
+    private @Nullable String encryptionMode;
+
+    @Option(
             names = "--join",
             paramLabel = "HOST[:PORT],...",
             split = ",",
@@ -97,6 +123,10 @@ public final class AgentCommand implements Callable<Integer> {
         if (name != null) overrides.put("name", name);
         if (cluster != null) overrides.put("cluster", cluster);
         if (bind != null) overrides.put("bind", bind);
+        if (advertise != null) overrides.put("advertise", advertise);
+        if (transport != null) overrides.put("transport", transport);
+        if (maxPacketBytes != null) overrides.put("max-packet-bytes", maxPacketBytes);
+        if (encryptionMode != null) overrides.put("encryption-mode", encryptionMode);
         if (seeds != null) overrides.put("join", seeds);
         if (httpAddress != null) overrides.put("http.address", httpAddress);
         if (dnsAddress != null) overrides.put("dns.address", dnsAddress);

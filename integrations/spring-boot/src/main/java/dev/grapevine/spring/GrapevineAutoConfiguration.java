@@ -2,8 +2,8 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.GrapevineMetrics;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
+import dev.grapevine.runtime.HostName;
+import java.util.Objects;
 import java.util.UUID;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -30,8 +30,12 @@ class GrapevineAutoConfiguration {
             GrapevineProperties properties, Environment environment, ObjectProvider<GrapevineCustomizer> customizers) {
         boolean isolated = environment.getProperty(IN_TEST, Boolean.class, false) && !properties.joinInTests();
         Grapevine.Builder builder = Grapevine.builder(name(properties, environment))
-                .cluster(properties.cluster())
+                .cluster(Objects.requireNonNullElse(
+                        properties.cluster(), environment.getProperty("spring.application.name", "default")))
                 .profile(properties.profile())
+                .transport(properties.transport())
+                .maxPacketBytes(properties.maxPacketBytes())
+                .encryptionMode(properties.encryptionMode())
                 .tags(properties.tags());
         if (!isolated) {
             builder.bind(properties.bind()).seeds(properties.seeds().toArray(String[]::new));
@@ -65,18 +69,11 @@ class GrapevineAutoConfiguration {
 
     private static String name(GrapevineProperties properties, Environment environment) {
         if (properties.name() != null) return properties.name();
-        String name = environment.getProperty("spring.application.name", "application") + "-" + host();
+        String name = environment.getProperty("spring.application.name", "application") + "-"
+                + HostName.find().orElse("host");
         return properties.dataDirectory() != null
                 ? name // a data directory needs a stable name
                 : name + "-" + UUID.randomUUID().toString().substring(0, 8);
-    }
-
-    private static String host() {
-        try {
-            return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException e) {
-            return "host";
-        }
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -1,6 +1,8 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.TransportMode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,12 +19,15 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     directory, a random suffix
  * @param service service name under which the application is registered while it is ready. Defaults to the application
  *     name; empty disables registration
- * @param cluster cluster name
+ * @param cluster cluster name; nodes ignore other clusters. Defaults to the application name
  * @param profile timing profile for the kind of network
  * @param bind bind address, such as 0.0.0.0:7946
  * @param advertise address advertised to other members, if it differs from the bind address
+ * @param transport auto for UDP and TCP, or tcp to open no UDP socket
+ * @param maxPacketBytes largest UDP payload that path MTU discovery tries
  * @param seeds members to join, as HOST:PORT; a host name stands for all its addresses
  * @param encryptionKey 32 bytes in Base64, the same on all members; generate one with "grapevine keygen"
+ * @param encryptionMode how a node with a key treats plaintext; accept and prefer are for switching encryption on or off
  * @param allowPlaintext whether to allow unencrypted traffic on a non-loopback address
  * @param dataDirectory directory in which the node persists its state
  * @param tags tags of this node, visible to all members
@@ -38,12 +43,15 @@ public record GrapevineProperties(
         @DefaultValue("true") boolean enabled,
         @Nullable String name,
         @DefaultValue("${spring.application.name:}") String service,
-        @DefaultValue("default") String cluster,
+        @Nullable String cluster,
         @DefaultValue("lan") Profile profile,
         @DefaultValue("127.0.0.1:0") String bind,
         @Nullable String advertise,
+        @DefaultValue("auto") TransportMode transport,
+        @DefaultValue("1400") int maxPacketBytes,
         @DefaultValue List<String> seeds,
         @Nullable String encryptionKey,
+        @DefaultValue("require") EncryptionMode encryptionMode,
         boolean allowPlaintext,
         @Nullable Path dataDirectory,
         @DefaultValue Map<String, String> tags,

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.GrapevineMetrics;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -69,6 +71,26 @@ class StarterIT {
                         .run(two -> assertThat(one.getBean(Grapevine.class).name())
                                 .startsWith("orders-")
                                 .isNotEqualTo(two.getBean(Grapevine.class).name())));
+    }
+
+    @Test
+    void theClusterIsNamedAfterTheApplication() {
+        try (Grapevine peer = Grapevine.builder("peer").cluster("orders").start()) {
+            ApplicationContextRunner seeded =
+                    application.withPropertyValues("grapevine.seeds=127.0.0.1:" + peer.port());
+            seeded.withPropertyValues("spring.application.name=orders")
+                    .run(context -> context.getBean(Grapevine.class).awaitMembers(2, Duration.ofSeconds(10)));
+            seeded.withPropertyValues("spring.application.name=billing", "grapevine.cluster=orders")
+                    .run(context -> context.getBean(Grapevine.class).awaitMembers(2, Duration.ofSeconds(10)));
+        }
+    }
+
+    @Test
+    void theTransportIsAProperty() {
+        application.withPropertyValues("grapevine.transport=tcp").run(context -> {
+            int port = context.getBean(Grapevine.class).port();
+            new DatagramSocket(port, InetAddress.getLoopbackAddress()).close(); // fails if the node has the port
+        });
     }
 
     @Test

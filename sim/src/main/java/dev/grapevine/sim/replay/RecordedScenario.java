@@ -88,6 +88,8 @@ public final class RecordedScenario {
                 ramp-up = %dns
                 duration = %dns
                 encrypted = %d
+                transport = %s
+                max-packet-bytes = %d
                 settings { %s }
                 rumors { interval = %dns, fanout = %d, mode = %s, continuous = %b }
                 network { loss = %.4f, latency { model = log-normal, median = %.0fns, sigma = %.3f } }
@@ -100,6 +102,8 @@ public final class RecordedScenario {
                 lastStart,
                 Math.max(end, lastStart + 1),
                 settings.keys() == null ? 0 : 1,
+                settings.transport().mode().name().toLowerCase(Locale.ROOT),
+                settings.transport().maxPacketBytes(),
                 membership(),
                 settings.rumors().intervalNanos(),
                 settings.rumors().fanout(),

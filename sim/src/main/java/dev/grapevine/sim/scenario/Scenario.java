@@ -13,7 +13,6 @@ import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
 import dev.grapevine.stack.ProtocolSettings;
-import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.TransportSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -116,8 +115,6 @@ public final class Scenario {
         joinByName = root.has("join-by-name") && root.sampleChance("join-by-name");
         encrypted = root.has("encrypted") && root.sampleChance("encrypted");
         hasOneClusterName = root.flag("same-cluster-name");
-        String mode = root.choice("transport", List.of("auto", "tcp"), "auto");
-        transport = TransportSettings.DEFAULT.withMode(TransportMode.valueOf(mode.toUpperCase(Locale.ROOT)));
         protocol = protocol(root);
         settings = SettingsParser.membership(
                 root.section("settings"),
@@ -125,6 +122,7 @@ public final class Scenario {
                         MembershipSettings.Profile.valueOf(root.choice("profile", List.of("local", "lan", "wan"), "lan")
                                 .toUpperCase(Locale.ROOT))));
         rumors = SettingsParser.rumors(root.section("rumors"), settings);
+        transport = SettingsParser.transport(root);
         ConfigSection state = root.section("state");
         protocolSettings = SettingsParser.protocolSettings(state);
         awaitFraction = state.number("await-fraction", 0, 0, 1);
@@ -197,7 +195,16 @@ public final class Scenario {
         names.addAll(others.keySet());
         String chosen = root.choice("protocol", names, NATIVE);
         if (chosen.equals(NATIVE)) return null;
-        for (String key : List.of("settings", "profile", "rumors", "state", "writes", "ring-quorum", "transport"))
+        for (String key : List.of(
+                "settings",
+                "profile",
+                "rumors",
+                "state",
+                "writes",
+                "ring-quorum",
+                "transport",
+                "max-packet-bytes",
+                "encryption-mode"))
             if (root.has(key)) throw root.error(key + " applies only to the native protocol, not to " + chosen);
         return others.get(chosen);
     }

@@ -4,6 +4,9 @@ import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.TransportSettings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
@@ -51,6 +54,19 @@ final class SettingsParser {
                 section.flag("continuous"));
         section.rejectUnknownKeys();
         return rumors;
+    }
+
+    static TransportSettings transport(ConfigSection root) {
+        String mode = root.choice("transport", List.of("auto", "tcp"), "auto");
+        String encryption = root.choice("encryption-mode", List.of("accept", "prefer", "require"), "require");
+        return new TransportSettings(
+                TransportMode.valueOf(mode.toUpperCase(Locale.ROOT)),
+                root.integer(
+                        "max-packet-bytes",
+                        TransportSettings.DEFAULT.maxPacketBytes(),
+                        TransportSettings.MIN_PACKET_BYTES,
+                        TransportSettings.MAX_PACKET_BYTES),
+                EncryptionMode.valueOf(encryption.toUpperCase(Locale.ROOT)));
     }
 
     static ProtocolSettings protocolSettings(ConfigSection section) {

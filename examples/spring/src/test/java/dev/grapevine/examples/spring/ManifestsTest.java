@@ -10,6 +10,7 @@ import io.kubernetes.client.openapi.models.V1Deployment;
 import io.kubernetes.client.openapi.models.V1EnvVar;
 import io.kubernetes.client.openapi.models.V1PodTemplateSpec;
 import io.kubernetes.client.openapi.models.V1Service;
+import io.kubernetes.client.openapi.models.V1ServicePort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,11 +44,33 @@ class ManifestsTest {
                 assertThat(service.getMetadata().getName()).isEqualTo(seed);
                 assertThat(service.getSpec().getClusterIP()).isEqualTo("None");
                 assertThat(service.getSpec().getPublishNotReadyAddresses()).isTrue();
+                assertThat(service.getSpec().getPorts())
+                        .filteredOn(port -> "TCP".equals(port.getProtocol()))
+                        .extracting(V1ServicePort::getAppProtocol)
+                        .containsExactly("tcp");
                 assertThat(pod.getMetadata().getLabels())
                         .containsAllEntriesOf(service.getSpec().getSelector());
             });
         }
         assertThat(of(objects, V1Deployment.class)).isNotEmpty();
+    }
+
+    @Test
+    void theClusterNameIncludesTheNamespace() throws Exception {
+        V1Deployment deployment =
+                of(read(MANIFESTS.resolve("flags.yaml")), V1Deployment.class).getFirst();
+        List<V1EnvVar> variables = deployment
+                .getSpec()
+                .getTemplate()
+                .getSpec()
+                .getContainers()
+                .getFirst()
+                .getEnv();
+        // Kubernetes expands only the variables that come earlier in the list.
+        assertThat(variables).extracting(V1EnvVar::getName).containsSubsequence("POD_NAMESPACE", "GRAPEVINE_CLUSTER");
+        assertThat(variables.getFirst().getValueFrom().getFieldRef().getFieldPath())
+                .isEqualTo("metadata.namespace");
+        assertThat(variables).extracting(V1EnvVar::getValue).contains("flags.$(POD_NAMESPACE)");
     }
 
     private static <T> List<T> of(List<KubernetesObject> objects, Class<T> kind) {

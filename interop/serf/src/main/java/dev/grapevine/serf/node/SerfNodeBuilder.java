@@ -3,16 +3,14 @@ package dev.grapevine.serf.node;
 import dev.grapevine.core.Address;
 import dev.grapevine.runtime.AddressSelector;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.HostName;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfSettings;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.SocketException;
-import java.net.UnknownHostException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -120,17 +118,9 @@ public final class SerfNodeBuilder {
      * @throws IllegalStateException if it cannot be determined
      */
     public static String hostName() {
-        try {
-            // InetAddress.getLocalHost() needs the name to resolve, which often fails in a container.
-            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-        } catch (IOException notLinux) {
-            try {
-                return InetAddress.getLocalHost().getHostName();
-            } catch (UnknownHostException unknown) {
-                throw new IllegalStateException(
-                        "cannot determine the host name; set the node name explicitly", unknown);
-            }
-        }
+        return HostName.find()
+                .orElseThrow(() ->
+                        new IllegalStateException("cannot determine the host name; set the node name explicitly"));
     }
 
     /**
