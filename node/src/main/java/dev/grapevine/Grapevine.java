@@ -643,7 +643,7 @@ public final class Grapevine implements AutoCloseable {
 
         /**
          * Sets the address to bind for both UDP and TCP. The default is {@code 127.0.0.1:0}: loopback only, on an ephemeral
-         * port.
+         * port. Either wildcard, {@code 0.0.0.0} or {@code [::]}, serves IPv4 and IPv6, as far as the host has them.
          *
          * @param address {@code 10.0.0.5} or {@code [::]:7946}; the default port is 7946, and port 0 picks a free one
          * @throws IllegalArgumentException if it is not an IP literal
@@ -654,12 +654,11 @@ public final class Grapevine implements AutoCloseable {
         }
 
         /**
-         * Sets the address advertised to other members, if it differs from the bind address. A node bound to the wildcard
-         * address starts by advertising a private address, preferably on the interface of the default route, and switches
-         * to the address that a peer observes.
+         * Sets the address advertised to other members, if it differs from the bind address. By default a node bound to a
+         * wildcard advertises the address that reaches its seeds, and switches to the one that a peer observes.
          *
          * @param address {@code 10.0.0.5:7946}, an interface name such as {@code eth0}, or {@code host:7946}, which is
-         *     re-resolved periodically; the default port is the bound port
+         *     re-resolved periodically and need not resolve yet; the default port is the bound port
          * @throws IllegalArgumentException if it is none of these
          */
         public Builder advertise(String address) {

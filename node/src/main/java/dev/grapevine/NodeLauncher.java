@@ -8,8 +8,7 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.recorder.Recorder;
 import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.runtime.AddressSelector;
-import dev.grapevine.runtime.AdvertisedHost;
+import dev.grapevine.runtime.AdvertisedAddresses;
 import dev.grapevine.runtime.Binding;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.DriverSettings;
@@ -74,14 +73,16 @@ final class NodeLauncher {
                 .listeners(config.executor);
     }
 
-    private NodeSettings settings(Binding binding, @Nullable AdvertisedHost advertisedHost, @Nullable NodeStore store) {
-        Address advertised = advertisedHost == null ? advertisedAddress(binding.address()) : advertisedHost.address();
+    private NodeSettings settings(Binding binding, @Nullable AdvertisedAddresses lookup, @Nullable NodeStore store) {
+        Address advertised = lookup == null ? fixedAddress(binding.address()) : lookup.initial();
+        boolean isLocal = advertised.isLoopback() && (lookup == null || lookup.unresolvedName() == null);
         if (config.keys == null
                 && !config.allowPlaintext
                 && !binding.isSimulated()
-                && !(binding.address().isLoopback() && advertised.isLoopback())) {
+                && !(binding.address().isLoopback() && isLocal)) {
             throw new IllegalArgumentException(
-                    "a node on " + advertised + " needs an encryptionKey, or allowPlaintext to run unencrypted");
+                    "a node on " + (lookup == null || config.advertised == null ? advertised : config.advertised)
+                            + " needs an encryptionKey, or allowPlaintext to run unencrypted");
         }
         if (config.keys == null && config.transport.encryption() != EncryptionMode.REQUIRE)
             throw new IllegalArgumentException("encryptionMode needs an encryptionKey");
@@ -117,8 +118,8 @@ final class NodeLauncher {
         Driver driver = null;
         try {
             long randomSeed = binding.randomSeed();
-            AdvertisedHost advertisedHost = resolveAdvertisedHost(binding);
-            NodeSettings settings = settings(binding, advertisedHost, store);
+            AdvertisedAddresses lookup = lookUpAddresses(binding);
+            NodeSettings settings = settings(binding, lookup, store);
             NodeMachine machine = new NodeMachine(
                     settings, random(randomSeed), binding.shared(MemberInterner.class, MemberInterner::new));
             EventLogger logger = binding.isSimulated() ? null : new EventLogger(config.name);
@@ -134,19 +135,14 @@ final class NodeLauncher {
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);
             Grapevine node = new Grapevine(config.name, machine, driver, router, resources, listeners, config);
-            if (config.advertised == null && binding.address().isWildcard()) {
-                Driver running = driver;
-                AdvertisedHost.watchLocalAddresses(
-                        binding.address().port(),
-                        node::isClosed,
-                        addresses -> running.command(new MemberCommand.SetListenAddresses(addresses)));
-            }
+            if (lookup != null) lookup.watch(node::isClosed, driver::post);
+            else if (config.advertised == null && binding.addresses().size() > 1)
+                driver.post(new MemberCommand.SetListenAddresses(binding.addresses()));
             node.setPendingSeeds(config.seeds, config.coldStartTimeout);
             setup.accept(node);
             listeners.open(driver);
             node.joinSeeds();
             if (store != null) ServiceRegistry.scheduleRestartCleanup(node, driver);
-            if (advertisedHost != null) advertisedHost.watch(node::isClosed, node::setAdvertised);
             return node;
         } catch (RuntimeException | Error e) {
             if (driver != null) driver.close();
@@ -172,27 +168,19 @@ final class NodeLauncher {
         });
     }
 
-    /** Resolves the advertised host or interface name; returns null if an IP literal or nothing is advertised. */
-    private @Nullable AdvertisedHost resolveAdvertisedHost(Binding binding) {
-        if (config.advertised == null || Address.parse(config.advertised, 0) != null) return null;
+    /** Returns null if the settings name the advertised address outright. */
+    private @Nullable AdvertisedAddresses lookUpAddresses(Binding binding) {
+        boolean isFixed = config.advertised == null
+                ? !binding.address().isWildcard()
+                : Address.parse(config.advertised, 0) != null;
+        if (isFixed) return null;
         if (binding.isSimulated())
             throw new IllegalArgumentException("advertise must be an IP address in a simulation: " + config.advertised);
-        int colon = config.advertised.indexOf(':');
-        return colon < 0
-                ? AdvertisedHost.find(config.advertised, binding.address().port())
-                : AdvertisedHost.find(
-                        config.advertised.substring(0, colon),
-                        Integer.parseInt(config.advertised.substring(colon + 1)));
+        return AdvertisedAddresses.find(binding.address(), config.advertised, config.seeds);
     }
 
-    private Address advertisedAddress(Address bound) {
-        if (config.advertised != null) return parseBindAddress(config.advertised, bound.port());
-        if (!bound.isWildcard()) return bound;
-        Address selected = AddressSelector.choose(bound.port());
-        if (selected == null)
-            throw new IllegalArgumentException(
-                    "no private address found for a wildcard bind: set \"advertise\" to the address at which other members reach this node");
-        return selected;
+    private Address fixedAddress(Address bound) {
+        return config.advertised == null ? bound : parseBindAddress(config.advertised, bound.port());
     }
 
     static Address parseBindAddress(String text, int port) {

@@ -76,7 +76,8 @@ final class LocalMember {
         if (!addressConfirmed && observedAddress != null && interfaces.contains(observedAddress)) {
             addressConfirmed = true;
             address = observedAddress;
-        } else if (!interfaces.contains(address)) address = closestTo(address);
+        } else if (!interfaces.contains(address))
+            address = address.isLoopback() && !preferred.isEmpty() ? preferred.getFirst() : closestTo(address);
         Address alternate = self.alternateAddress();
         if (alternate == null || alternate.v6() == address.v6() || !interfaces.contains(alternate)) {
             boolean v6 = !address.v6();

@@ -203,6 +203,24 @@ class NodeIdentityTest {
             assertThat(node(observer).membership().member("two").address()).isEqualTo(host.address());
     }
 
+    @Test
+    void aNodeKeepsItsAddressWhileThatIsAmongItsListenAddresses() {
+        cluster();
+        Host host = sim.hosts().get(2);
+        Address other = Address.ipv4(1, 7946);
+        Address v6 = new Address(0xFD00L << 48, 1, 7946, true);
+        sim.command(host, new MemberCommand.SetListenAddresses(List.of(other, v6, host.address())));
+        sim.runFor(Duration.ofSeconds(3));
+        Member seen = node(sim.hosts().get(0)).membership().member("n2");
+        assertThat(seen.address()).isEqualTo(host.address());
+        assertThat(seen.alternateAddress()).isEqualTo(v6);
+
+        sim.command(host, new MemberCommand.SetListenAddresses(List.of(host.address())));
+        sim.runFor(Duration.ofSeconds(3));
+        assertThat(node(sim.hosts().get(0)).membership().member("n2").alternateAddress())
+                .isNull();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aNodeWhoseAddressChangesStaysAMember(boolean knowsAtOnce) {

@@ -1,9 +1,9 @@
 package dev.grapevine.serf.node;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.runtime.AddressSelector;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.HostName;
+import dev.grapevine.runtime.LocalAddress;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfSettings;
@@ -173,7 +173,7 @@ public final class SerfNodeBuilder {
     private Address advertised(Address bound) throws IOException {
         if (advertise != null) return advertise.port() == 0 ? advertise.withPort(bound.port()) : advertise;
         if (!bound.isWildcard()) return bound;
-        Address selected = AddressSelector.choose(bound.port());
+        Address selected = LocalAddress.chooseLikeMemberlist(bound.port());
         if (selected == null)
             throw new SocketException(
                     "Failed to get final advertise address: No private IP address found, and explicit IP not provided");
