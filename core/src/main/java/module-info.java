@@ -60,6 +60,10 @@ module dev.grapevine.core {
             dev.grapevine,
             dev.grapevine.testkit,
             dev.grapevine.sim;
+    exports dev.grapevine.transport.engine to
+            dev.grapevine,
+            dev.grapevine.testkit,
+            dev.grapevine.sim;
     exports dev.grapevine.wire to
             dev.grapevine,
             dev.grapevine.cassandra,

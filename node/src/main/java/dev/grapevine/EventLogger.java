@@ -6,13 +6,12 @@ import dev.grapevine.membership.MembershipEvent.Isolated;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipEvent.NameConflict;
-import dev.grapevine.membership.MembershipEvent.PathBroken;
 import dev.grapevine.membership.MembershipEvent.Paused;
 import dev.grapevine.membership.MembershipEvent.Quarantined;
 import dev.grapevine.membership.MembershipEvent.Rejoined;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationEnded;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationStarted;
-import dev.grapevine.stack.NodeEvent.PacketsRejected;
+import dev.grapevine.transport.PacketsRejected;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.topic.TopicEvent;
@@ -84,11 +83,6 @@ final class EventLogger {
         FlightEvents.record(self, event);
         switch (event) {
             case MemberChanged change -> onMemberChanged(change);
-            case PathBroken broken ->
-                write(
-                        broken.restored() ? Level.INFO : Level.WARN,
-                        broken.probeType() + " probes to " + broken.member().name()
-                                + (broken.restored() ? " succeed again" : " fail, but it is reachable another way"));
             case Isolated isolated ->
                 write(
                         Level.WARN,

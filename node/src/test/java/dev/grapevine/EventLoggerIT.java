@@ -12,7 +12,7 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.runtime.DatagramFilter;
 import dev.grapevine.runtime.SocketEnvironment;
-import dev.grapevine.stack.NodeEvent.PacketsRejected;
+import dev.grapevine.transport.PacketsRejected;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.wire.MalformedPacketException.Reason;

@@ -220,6 +220,15 @@ public record Member(
     }
 
     /**
+     * Returns a non-zero 32-bit hash of the name. Packets are bound to it, so that a process of another cluster that has
+     * taken over the address drops them.
+     */
+    public int nameTag() {
+        int tag = (int) hash(name);
+        return tag == 0 ? 1 : tag;
+    }
+
+    /**
      * Returns a non-zero 32-bit hash of name and generation. Probes carry it, so that a new process at the same address
      * does not ack for a dead one.
      */

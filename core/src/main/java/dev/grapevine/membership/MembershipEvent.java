@@ -33,16 +33,6 @@ public sealed interface MembershipEvent extends Event {
             implements MembershipEvent {}
 
     /**
-     * A member repeatedly acks some probe types but not this one. It stays alive, but the network is misconfigured or
-     * faulty.
-     *
-     * @param probeType the probe type that gets no ack
-     * @param restored true when it works again
-     */
-    record PathBroken(Member member, ProbeType probeType, boolean restored, Evidence evidence)
-            implements MembershipEvent {}
-
-    /**
      * No other node responds, so this node may be partitioned off. {@code silentNanos} is the time since the last
      * packet.
      */

@@ -18,7 +18,7 @@ import java.util.List;
 public interface Protocol<M extends Encodable, C> {
     /** The inputs of a protocol. */
     sealed interface Input<M, C> {
-        /** A message arrived. {@code from} is the sender's advertised address, even over TCP. */
+        /** A message arrived. {@code from} is the sender's advertised address, whichever way it came. */
         record Received<M, C>(Address from, M message) implements Input<M, C> {}
 
         /**
@@ -34,16 +34,16 @@ public interface Protocol<M extends Encodable, C> {
         /** A peer's digest differs from ours, because of this protocol or another one. */
         record DigestMismatch<M, C>(Address peer) implements Input<M, C> {}
 
-        /** The TCP stream to this peer has ended, or its send buffer is full. Messages sent over it may be lost. */
-        record StreamFailed<M, C>(Address peer) implements Input<M, C> {}
+        /** Reliable messages to this peer may be lost: its connection has ended, or its send buffer is full. */
+        record SendFailed<M, C>(Address peer) implements Input<M, C> {}
 
         /**
-         * A probe is about to be sent to this peer; a UDP message sent now is piggybacked on it. Only {@link
+         * A probe is about to be sent to this peer; a message sent now is piggybacked on it. Only {@link
          * dev.grapevine.coordinates.CoordinateProtocol} receives this.
          */
         record BeforeProbe<M, C>(Address peer) implements Input<M, C> {}
 
-        /** A member acked a UDP probe after this round-trip time. Only topics and coordinates receive this. */
+        /** A member acked a direct probe after this round-trip time. Only topics and coordinates receive this. */
         record RttMeasured<M, C>(Member member, long roundTripNanos) implements Input<M, C> {}
 
         /**
@@ -59,12 +59,13 @@ public interface Protocol<M extends Encodable, C> {
     /** An action that the node performs for a protocol, in order, after {@link #handle} has returned. */
     sealed interface Effect<M> {
         /**
-         * Send a message. UDP messages may be lost, duplicated or reordered; consecutive ones to the same peer share a
-         * packet. A TCP stream preserves order, carries up to 16 MiB per message and opens on demand; see {@link
-         * Input.StreamFailed}.
+         * Send a message of up to 16 MiB to the member with this advertised address. The transport chooses the way.
+         *
+         * @param isReliable whether it must arrive once and in order, unless {@link Input.SendFailed} follows. Otherwise it
+         *     may be lost, duplicated or reordered, and consecutive ones to the same peer share a packet
          */
-        record Send<M>(Address to, M message, boolean byStream) implements Effect<M> {
-            /** Sends over UDP. */
+        record Send<M>(Address to, M message, boolean isReliable) implements Effect<M> {
+            /** Sends with best effort. */
             public Send(Address to, M message) {
                 this(to, message, false);
             }

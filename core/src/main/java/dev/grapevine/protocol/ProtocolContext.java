@@ -64,6 +64,6 @@ public interface ProtocolContext {
     /** Returns an up-to-date snapshot of all members. */
     MemberSnapshot freshSnapshot();
 
-    /** Returns the size of the largest message that fits in one UDP packet. */
+    /** Returns the size of the largest message that fits in one packet on any ordinary path, for batching. */
     int maxDatagramBytes();
 }

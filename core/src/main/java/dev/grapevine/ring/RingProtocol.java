@@ -192,7 +192,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
                 return;
             }
             RingMessage message = new RingMessage(ringId, body);
-            effects.add(new Effect.Send<>(to, message, message.sizeBytes() > node.maxDatagramBytes()));
+            effects.add(new Effect.Send<>(to, message));
         }
 
         @Override

@@ -199,7 +199,7 @@ final class RpcChannel {
      *
      * @param retry whether to retry with backoff, or only after {@link #resume}
      */
-    void onStreamFailed(boolean retry, long nowNanos) {
+    void onSendFailed(boolean retry, long nowNanos) {
         if (!byStream || unsent.isEmpty() && unacked.isEmpty()) return;
         retransmitOverTcp();
         backoffNanos = Math.clamp(2 * backoffNanos, MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);

@@ -104,7 +104,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                     for (RpcChannel channel : List.copyOf(channels.values()))
                         remove(channel, RpcStatus.MEMBER_GONE, context, effects);
             }
-            case Input.StreamFailed(Address peer) -> onStreamFailed(peer, context, effects);
+            case Input.SendFailed(Address peer) -> onSendFailed(peer, context, effects);
             default -> {}
         }
         for (TimerTask due; (due = timers.peekDue(context.nowNanos())) != null; ) due.run(context, effects);
@@ -357,11 +357,11 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         }
     }
 
-    private void onStreamFailed(Address peer, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+    private void onSendFailed(Address peer, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         for (RpcChannel channel : channels.values()) {
             if (!channel.address.equals(peer)) continue;
             Member member = context.member(channel.peer);
-            channel.onStreamFailed(member == null || member.isLive(), context.nowNanos());
+            channel.onSendFailed(member == null || member.isLive(), context.nowNanos());
             channel.flush(context, effects);
         }
     }

@@ -518,7 +518,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         if (budgetBytes <= 0) return;
         int size = message.sizeBytes();
         budgetBytes -= size;
-        effects.add(new Effect.Send<>(to, message, size > datagramBytes));
+        effects.add(new Effect.Send<>(to, message));
     }
 
     /** Runs a full comparison with a peer whose digest differs, backing off while that finds nothing. */

@@ -129,7 +129,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
 
     private static void send(
             Address to, DrainMessage message, ProtocolContext context, List<Effect<DrainMessage>> effects) {
-        effects.add(new Effect.Send<>(to, message, message.sizeBytes() > context.maxDatagramBytes()));
+        effects.add(new Effect.Send<>(to, message));
     }
 
     // ---- a polled member

@@ -99,7 +99,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 removeEndedMembers(context);
                 Response response = response(context);
                 effects.add(new Effect.Send<>(
-                        from, response, byStream || response.sizeBytes() > context.maxDatagramBytes()));
+                        from, response, byStream));
             }
             case Input.Received(Address from, Response response) -> onResponse(from, response, context);
             case Input.MembershipChanged(MemberChanged change) -> {

@@ -8,15 +8,6 @@ import java.util.List;
 /** Events of a node besides {@link dev.grapevine.membership.MembershipEvent}. */
 public sealed interface NodeEvent extends Event {
     /**
-     * Packets were dropped because of a different cluster name, key, encryption setting or protocol version. Published
-     * at most once a minute per reason.
-     *
-     * @param from sender of the last such packet
-     * @param packets number dropped for this reason since the last event
-     */
-    record PacketsRejected(Address from, Reason reason, long packets) implements NodeEvent {}
-
-    /**
      * An {@link Inspection} request arrived. {@link NodeCommand.RespondToInspection} responds to it.
      *
      * @param member the member to report on; empty for all

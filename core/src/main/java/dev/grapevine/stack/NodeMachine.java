@@ -1,5 +1,13 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.transport.engine.TypedMessage;
+import dev.grapevine.transport.engine.TransportHost;
+import dev.grapevine.transport.engine.Transport;
+import dev.grapevine.transport.engine.Source;
+import dev.grapevine.transport.engine.Delivery;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.CheckPath;
+import java.util.function.Predicate;
 import dev.grapevine.coordinates.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
@@ -61,23 +69,17 @@ public final class NodeMachine implements Machine {
     private static final int MAX_KNOWN_PEERS = 256;
     private static final long SNAPSHOT_NANOS_PER_MEMBER =
             500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
-    private static final int MESSAGE_HEADER_BYTES = 8; // type and length of a message, with some slack
-    private static final int MAX_MESSAGES_PER_PACKET = 4096; // per TCP packet
+    private static final long MIN_ACK_TIMEOUT_NANOS = 200_000_000L;
     private static final int MAX_RETAINED_EFFECTS = 256;
 
     private final NodeSettings settings;
-    private final Envelope envelope;
-    private final PeerSessions sessions;
+    private final Transport transport;
     private final Membership membership;
     private final ProtocolDispatcher protocols;
-    private final PacketWriter writer;
-    private final NodeStreams streams;
     private final UnaryOperator<Member> interner;
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
-    private final List<TypedMessage> decoded = new ArrayList<>();
     private final Context context = new Context();
     private final WallClock clock = new WallClock();
-    private long goodPackets;
     private long knownPeersVersion;
     private long knownPeersIntervalNanos = MIN_KNOWN_PEERS_INTERVAL_NANOS;
     private long knownPeersDueNanos; // next check for changed peer addresses; 0 at the start
@@ -112,12 +114,19 @@ public final class NodeMachine implements Machine {
                 settings.tags(),
                 PROTOCOL,
                 PROTOCOL);
-        envelope = new Envelope(settings.cluster(), settings.keys(), settings.secret());
         membership = new Membership(self, settings.membership(), random.split());
-        sessions = new PeerSessions(envelope, settings.protocols().historyNanos() / 2);
-        writer = new PacketWriter(envelope, sessions, membership.queue(), membership::retransmitLimit);
-        streams = new NodeStreams(
-                new StreamReceiver(), writer, envelope, settings.protocols().bufferBytes());
+        transport = new Transport(
+                new Transport.Config(
+                        settings.cluster(),
+                        settings.keys(),
+                        settings.secret(),
+                        settings.transport(),
+                        Math.max(MIN_ACK_TIMEOUT_NANOS, settings.membership().maxProbeTimeoutNanos() / 2),
+                        settings.protocols().bufferBytes(),
+                        settings.protocols().historyNanos() / 2),
+                self,
+                new Host());
+        membership.setUsesTcp(transport::usesTcp);
         protocols = new ProtocolDispatcher(settings, random);
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
         membership.preferRelays(coordinates::detourNanos);
@@ -130,27 +139,14 @@ public final class NodeMachine implements Machine {
                 effects.add(new Effect.Reject(onCommand.id(), "the node has left the cluster"));
             return;
         }
-        sessions.begin(nowNanos, effects, membership.self(), membership.liveMembers());
-        writer.begin(effects);
-        streams.begin(nowNanos, effects, membership.self());
+        transport.begin(nowNanos, effects, membership.self(), membership.liveMembers());
         context.begin(nowNanos, effects);
+        if (!transport.handle(input)) return; // early, because a flood of bad packets must cost little
         switch (input) {
-            case Input.Datagram(Address from, ByteBuffer packet) -> {
-                ByteBuffer body = sessions.decode(from, packet);
-                // Return early: a flood of bad packets must cost little.
-                if (body == null || !handleMessages(body, Route.datagram(from), null)) return;
-            }
-            case Input.StreamAccepted(long stream, Address from) -> streams.onAccepted(stream, from);
-            case Input.StreamConnected(long stream) -> streams.onConnected(stream);
-            case Input.StreamBytes(long stream, ByteBuffer bytes) -> streams.onBytes(stream, bytes);
-            case Input.StreamDrained(long stream) -> streams.onDrained(stream);
-            case Input.StreamEnded(long stream) -> streams.finish(stream);
-            case Input.StreamClosed(long stream, CloseReason reason) -> streams.onClosed(stream, reason);
             case Input.CommandReceived(long id, Command command) -> handleCommand(id, command);
             case Input.WallClock(long epochMillis) -> {
                 // A clone of this process must not reuse nonces.
-                if (envelope.isEncrypted() && clock.isDiscontinuity(epochMillis))
-                    envelope.renewSalt(epochMillis ^ nowNanos);
+                if (clock.isDiscontinuity(epochMillis)) transport.renewNonces(epochMillis ^ nowNanos);
                 long jumpNanos = clock.update(epochMillis, nowNanos);
                 if (jumpNanos != 0) protocols.onClockJump(jumpNanos, context);
                 membership.wallClock(epochMillis, nowNanos);
@@ -159,19 +155,24 @@ public final class NodeMachine implements Machine {
                 toMembership(new Membership.Input.Resolved(host, port, addresses));
             case Input.Paused(long lostNanos) -> toMembership(new Membership.Input.Paused(lostNanos));
             case Input.Tick() -> tick();
+            default -> {} // the transport has handled it
         }
         perform();
+        if (stopped) return;
         protocols.flush(context);
         if (!pendingJoins.isEmpty()) resolveJoins();
-        writer.flush();
-        streams.closeFinished();
+        transport.flush();
+        while (!membershipEffects.isEmpty() && !stopped) { // closing a connection may end a probe
+            perform();
+            transport.flush();
+        }
     }
 
     @Override
     public long nextDeadlineNanos() {
         if (stopped) return Long.MAX_VALUE;
         return Math.min(
-                Math.min(Math.min(knownPeersDueNanos, joinDueNanos), streams.nextDeadlineNanos()),
+                Math.min(Math.min(knownPeersDueNanos, joinDueNanos), transport.nextDeadlineNanos()),
                 Math.min(membership.nextDeadlineNanos(), protocols.nextDeadlineNanos()));
     }
 
@@ -191,7 +192,6 @@ public final class NodeMachine implements Machine {
             knownPeersIntervalNanos = Math.min(2 * knownPeersIntervalNanos, MAX_KNOWN_PEERS_INTERVAL_NANOS);
         }
         if (context.nowNanos >= joinDueNanos) completeJoins();
-        streams.tick();
         toMembership(new Membership.Input.Tick());
         protocols.tick(context);
     }
@@ -218,6 +218,7 @@ public final class NodeMachine implements Machine {
             if (protocols.onCommand(id, command, context)) return;
             switch (command) {
                 case MemberCommand memberCommand -> onCommand(id, memberCommand);
+                case CheckPath check -> transport.checkPath(id, check);
                 case NodeCommand nodeCommand -> {
                     onCommand(nodeCommand);
                     context.complete(id, NodeCommand.Done.DONE);
@@ -236,6 +237,7 @@ public final class NodeMachine implements Machine {
                 || command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.Leave
                 || command instanceof Drain.Start
+                || command instanceof CheckPath
                 || command instanceof MemberCommand.SetAddress
                 || command instanceof MemberCommand.SetListenAddresses
                 || command instanceof NodeCommand.RespondToInspection);
@@ -278,14 +280,10 @@ public final class NodeMachine implements Machine {
     private void onCommand(NodeCommand command) {
         switch (command) {
             case NodeCommand.RespondToInspection(long stream, byte[] report) ->
-                streams.write(stream, new TypedMessage(Inspection.TYPE, new Inspection.Response(report)));
-            case NodeCommand.InstallKey(byte[] key) -> envelope.changeKeys(ring -> ring.install(key));
-            case NodeCommand.UseKey(byte[] key) -> {
-                envelope.changeKeys(ring -> ring.use(key));
-                sessions.clearKeyIds();
-                streams.rotate();
-            }
-            case NodeCommand.RemoveKey(byte[] key) -> envelope.changeKeys(ring -> ring.remove(key));
+                transport.reply(stream, new TypedMessage(Inspection.TYPE, new Inspection.Response(report)));
+            case NodeCommand.InstallKey(byte[] key) -> transport.changeKeys(ring -> ring.install(key), false);
+            case NodeCommand.UseKey(byte[] key) -> transport.changeKeys(ring -> ring.use(key), true);
+            case NodeCommand.RemoveKey(byte[] key) -> transport.changeKeys(ring -> ring.remove(key), false);
         }
     }
 
@@ -310,75 +308,74 @@ public final class NodeMachine implements Machine {
 
     // ---- packets ----
 
-    /** Decodes all messages of a packet, then handles them. Returns false and counts the packet if any is malformed. */
-    private boolean handleMessages(ByteBuffer body, Route from, NodeStreams.@Nullable Stream stream) {
-        decoded.clear();
-        try {
-            TypedMessage.forEach(body, this::decode);
-        } catch (MalformedPacketException e) {
-            sessions.onBadPacket(e.reason(), from.address());
-            return false;
-        }
-        goodPackets++;
-        for (int i = 0; i < decoded.size(); i++) {
-            TypedMessage typed = decoded.get(i);
-            switch (typed.message()) {
-                case Message.Join join when !sessions.isSenderValidated() -> {} // the source address may be spoofed
-                case Message message -> toMembership(new Membership.Input.Received(from, message));
-                case Inspection.Request(String member) -> {
-                    if (stream != null) context.publish(new NodeEvent.InspectionRequested(stream.id, member));
-                }
-                case Encodable message -> protocols.onMessage(typed.type(), sender(from, stream), message, context);
-            }
-        }
-        return true;
-    }
-
-    // Returns the sender's address. A stream's remote port is ephemeral, so its first message identifies the sender.
-    private Address sender(Route from, NodeStreams.@Nullable Stream stream) {
-        if (stream == null) return from.address();
-        if (stream.sender == null && decoded.getFirst().message() instanceof Message.MemberRecord(Member sender))
-            stream.sender = sender.address();
-        return stream.sender == null ? from.address() : stream.sender;
-    }
-
-    private void decode(ByteBuffer fields, int type) {
-        Encodable message = read(type, fields, this::onMemberDecoded);
-        if (message == null) return; // unknown type from a newer version
-        if (decoded.size() >= MAX_MESSAGES_PER_PACKET)
-            throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
-        decoded.add(new TypedMessage(type, message));
-    }
-
     private @Nullable Encodable read(int type, ByteBuffer fields, UnaryOperator<Member> onMember) {
         if (type == Inspection.TYPE) return new Inspection.Request("").visitFields(Fields.reader(fields));
         return protocols.hasProtocol(type) ? protocols.decode(type, fields) : Message.decode(type, fields, onMember);
     }
 
-    private Member onMemberDecoded(Member member) {
-        sessions.onMemberSeen(member);
-        return interner.apply(member);
+    private static TypedMessage typed(Message message) {
+        return new TypedMessage(message.type(), message);
     }
 
-    private final class StreamReceiver implements NodeStreams.Receiver {
+    private final class Host implements TransportHost {
         @Override
-        public boolean onPacket(ByteBuffer body, NodeStreams.Stream from) {
-            return NodeMachine.this.handleMessages(body, new Route(from.peer, from.id), from);
+        public @Nullable Encodable decode(int type, ByteBuffer fields) {
+            return read(type, fields, this::onMemberDecoded);
+        }
+
+        private Member onMemberDecoded(Member member) {
+            transport.onMemberSeen(member);
+            return interner.apply(member);
         }
 
         @Override
-        public void onProbeStream(Membership.Input input) {
-            toMembership(input);
+        public void onMessage(TypedMessage typed, Source from) {
+            switch (typed.message()) {
+                case Message.Join join when !from.isValidated() -> {} // the source address may be spoofed
+                case Message message ->
+                    toMembership(new Membership.Input.Received(
+                            new Route(from.replyTo(), from.exchange(), from.isTcp()), message));
+                case Inspection.Request(String member) -> {
+                    if (from.exchange() != 0) context.publish(new NodeEvent.InspectionRequested(from.exchange(), member));
+                }
+                case Encodable message -> protocols.onMessage(typed.type(), from.sender(), message, context);
+            }
         }
 
         @Override
-        public void onStreamFailed(Address peer) {
-            protocols.onStreamFailed(peer, context);
+        public void onSendFailed(Address peer) {
+            protocols.onSendFailed(peer, context);
         }
 
         @Override
-        public void onBadPacket(Reason reason, Address from) {
-            sessions.onBadPacket(reason, from);
+        public void onExchangeAccepted(Address peer, int id) {
+            toMembership(new Membership.Input.StreamAccepted(peer, id));
+        }
+
+        @Override
+        public void onExchangeFailed(Address peer, int id, CloseReason reason) {
+            toMembership(new Membership.Input.StreamFailed(peer, id, reason));
+        }
+
+        @Override
+        public @Nullable Member memberAt(Address address) {
+            return membership.memberAt(address);
+        }
+
+        @Override
+        public int receiverTag(Address address) {
+            return membership.nameTagAt(address);
+        }
+
+        @Override
+        public List<Address> sampleRelays(int count) {
+            return context.samplePeers(count);
+        }
+
+        @Override
+        public void piggyback(Predicate<TypedMessage> packer) {
+            if (membership.queue().size() > 0)
+                membership.queue().drain(update -> packer.test(typed(update)), membership.retransmitLimit());
         }
     }
 
@@ -386,42 +383,55 @@ public final class NodeMachine implements Machine {
 
     private void perform() {
         // The list may grow meanwhile, since protocols may cause more effects.
-        for (int i = 0; i < membershipEffects.size(); i++) perform(membershipEffects.get(i));
+        for (int i = 0; i < membershipEffects.size() && !stopped; i++) perform(membershipEffects.get(i));
         if (membershipEffects.size() > MAX_RETAINED_EFFECTS) membershipEffects = new ArrayList<>(); // free memory
         else membershipEffects.clear();
     }
 
     private void perform(Membership.Effect effect) {
         switch (effect) {
-            case Membership.Effect.Send(Route to, Message message) -> {
-                if (to.stream() != 0) streams.write(to.stream(), TypedMessage.of(message));
-                else {
-                    // A ping without a digest is part of a bulk check or is relayed for another node.
-                    if (message instanceof Message.Ping ping && ping.digest() != 0)
-                        protocols.beforeProbe(to.address(), context);
-                    writer.datagram(to.address(), message.type(), message);
-                }
+            case Membership.Effect.Send(Route to, Message message) -> send(to, message);
+            case Membership.Effect.Gossip(Address to, int packets) -> {
+                for (int i = 0; i < packets && membership.queue().size() > 0; i++) transport.sendPiggybacked(to);
             }
-            case Membership.Effect.Gossip(Address to, int packets) -> writer.gossip(to, packets);
-            case Membership.Effect.SendByStream(Address to, int sequence, Message message, long timeoutNanos) ->
-                streams.open(to, sequence, message, timeoutNanos);
+            case Membership.Effect.SendByStream(Address to, int sequence, Message message, long timeoutNanos) -> {
+                if (!(message instanceof Message.Join)) transport.exchange(to, sequence, typed(message), timeoutNanos);
+                else if (settings.transport().mode() != TransportMode.TCP) // otherwise it has gone that way already
+                    transport.sendToAnyProcess(to, typed(message), true);
+            }
+            case Membership.Effect.DirectProbeFailed(Address peer) -> transport.verifyPath(peer);
             case Membership.Effect.Publish(MembershipEvent event) -> {
                 context.publish(event);
+                if (event instanceof MembershipEvent.MemberChanged change)
+                    transport.onMemberChanged(change.before(), change.member());
                 protocols.onMembershipEvent(event, context);
             }
             case Membership.Effect.Resolve(String host, int port) ->
                 context.effects.add(new Effect.Resolve(host, port));
             case Membership.Effect.DigestMismatch(Address peer) -> protocols.onDigestMismatch(peer, context);
-            case Membership.Effect.RttMeasured(Member member, long roundTripNanos) -> {
-                sessions.markValidated(member.address()); // the ack echoed a sequence that only this member received
-                protocols.onRttMeasured(member, roundTripNanos, context);
-            }
+            case Membership.Effect.RttMeasured(Member member, long elapsedNanos) ->
+                protocols.onRttMeasured(member, transport.onRoundTrip(member.address(), elapsedNanos), context);
             case Membership.Effect.LeaveDone() -> {
-                writer.flush();
+                transport.close();
                 if (leaveCommandId >= 0) context.complete(leaveCommandId, NodeCommand.Done.DONE);
-                streams.closeAll();
                 stopped = true;
             }
+        }
+    }
+
+    private void send(Route to, Message message) {
+        if (to.stream() != 0) {
+            transport.reply(to.stream(), typed(message));
+        } else if (message instanceof Message.Join) {
+            transport.sendToAnyProcess(to.address(), typed(message), false);
+        } else {
+            // A ping without a digest is part of a bulk check or is relayed for another node.
+            if (message instanceof Message.Ping ping && ping.digest() != 0) protocols.beforeProbe(to.address(), context);
+            // A failed member must hear of its failure to return, even if by now only TCP reaches it.
+            boolean asksToReturn = message instanceof Message.MemberRecord(Member member)
+                    && member.status() == Status.FAILED
+                    && member.address().equals(to.address());
+            transport.send(to.address(), message.type(), message, asksToReturn ? Delivery.BEST_EFFORT : Delivery.DIRECT);
         }
     }
 
@@ -495,16 +505,12 @@ public final class NodeMachine implements Machine {
 
         @Override
         public int maxDatagramBytes() {
-            return writer.bodyBytes() - MESSAGE_HEADER_BYTES;
+            return transport.maxDatagramBytes();
         }
 
         @Override
-        public boolean send(int number, Address to, Encodable message, boolean byStream) {
-            if (byStream)
-                return streams.send(
-                        to, number, message, 4 * settings.membership().maxProbeTimeoutNanos());
-            writer.datagram(to, number, message);
-            return true;
+        public boolean send(int number, Address to, Encodable message, Delivery delivery) {
+            return transport.send(to, number, message, delivery);
         }
 
         @Override
@@ -565,22 +571,22 @@ public final class NodeMachine implements Machine {
 
     /** Returns the message bytes sent, by protocol name, excluding headers, encryption overhead and retransmissions. */
     public SortedMap<String, Long> sentBytes() {
-        return protocols.byName(writer.sentBytes);
+        return protocols.byName(transport::sentBytes);
     }
 
     /** Returns the number of packets dropped for this reason. */
     public long badPackets(Reason reason) {
-        return sessions.badPackets(reason);
+        return transport.badPackets(reason);
     }
 
     /** Returns the paths to live members that are {@linkplain PathStatus#isDegraded degraded}. */
     public List<PathStatus> degradedPaths() {
-        return List.of();
+        return transport.degradedPaths();
     }
 
     /** Returns the number of valid packets since the start. */
     public long goodPackets() {
-        return goodPackets;
+        return transport.goodPackets();
     }
 
     /**
@@ -588,11 +594,7 @@ public final class NodeMachine implements Machine {
      * is passed as null. Returns false instead if packets are encrypted.
      */
     public boolean peek(ByteBuffer packet, Consumer<@Nullable Encodable> consumer) {
-        if (envelope.isEncrypted()) return false;
-        ByteBuffer body = envelope.body(packet);
-        if (envelope.hasHandshake(packet)) consumer.accept(Handshake.decode(body, false));
-        TypedMessage.forEach(body, (fields, type) -> consumer.accept(read(type, fields, UnaryOperator.identity())));
-        return true;
+        return transport.peek(packet, (type, fields) -> read(type, fields, UnaryOperator.identity()), consumer);
     }
 
     /** Returns the settings that this node was created with. */

@@ -1,5 +1,9 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.transport.engine.Transport;
+import dev.grapevine.transport.engine.Delivery;
+import dev.grapevine.transport.EncryptionMode;
+import java.util.function.IntToLongFunction;
 import dev.grapevine.aggregate.AggregateCommand;
 import dev.grapevine.aggregate.AggregateMessage;
 import dev.grapevine.aggregate.Aggregator;
@@ -59,8 +63,8 @@ import org.jspecify.annotations.Nullable;
 final class ProtocolDispatcher {
     /** The services that the node provides to its protocols. */
     interface NodeContext extends ProtocolContext {
-        /** Sends a message of the protocol {@code number}. Returns false if the stream's send buffer is full. */
-        boolean send(int number, Address to, Encodable message, boolean byStream);
+        /** Sends a message of the protocol {@code number}. Returns false if the send buffer is full. */
+        boolean send(int number, Address to, Encodable message, Delivery delivery);
 
         /** Gives this node a new generation. */
         void newGeneration();
@@ -121,8 +125,8 @@ final class ProtocolDispatcher {
             protocol.handle(input, node, effects);
             for (int i = 0; i < effects.size(); i++) {
                 switch (effects.get(i)) {
-                    case Effect.Send<M>(Address to, M message, boolean byStream) -> {
-                        if (!node.send(number, to, message, byStream)) dispatch(new Input.StreamFailed<>(to), node);
+                    case Effect.Send<M>(Address to, M message, boolean isReliable) -> {
+                        if (!node.send(number, to, message, isReliable ? Delivery.RELIABLE : unreliable())) dispatch(new Input.SendFailed<>(to), node);
                     }
                     case Effect.Broadcast<M>(M message) ->
                         broadcast.dispatch(
@@ -134,6 +138,11 @@ final class ProtocolDispatcher {
                     case Effect.Reject<M>(long id, String reason) -> node.reject(id, reason);
                 }
             }
+        }
+
+        // Coordinates ride on probes and their acks.
+        private Delivery unreliable() {
+            return this == coordinates ? Delivery.DIRECT : Delivery.BEST_EFFORT;
         }
 
         void refresh() {
@@ -210,7 +219,7 @@ final class ProtocolDispatcher {
                 TreeBroadcast.Message.class,
                 TreeBroadcast.Broadcast.class,
                 body -> TreeBroadcast.Message.decode(body, this::decode),
-                new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null));
+                new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null || settings.transport().encryption() != EncryptionMode.REQUIRE));
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
         SortedMap<Integer, Drainable> drainables = new TreeMap<>();
         drain = new Drain(drainables, initialSync);
@@ -274,10 +283,12 @@ final class ProtocolDispatcher {
         return runner.decoder.apply(body);
     }
 
-    /** Converts byte counts indexed by protocol number into a map by protocol name. */
-    SortedMap<String, Long> byName(long[] bytes) {
-        SortedMap<String, Long> named = new TreeMap<>(Map.of("membership", bytes[0]));
-        for (Runner<?, ?> runner : runners) named.put(runner.name, bytes[runner.number]);
+    /** Converts byte counts by wire type into a map by protocol name. */
+    SortedMap<String, Long> byName(IntToLongFunction bytes) {
+        long membership = 0;
+        for (int type = 0; type < FIRST_NUMBER; type++) if (type != Transport.MESSAGE_TYPE) membership += bytes.applyAsLong(type);
+        SortedMap<String, Long> named = new TreeMap<>(Map.of("membership", membership, "transport", bytes.applyAsLong(Transport.MESSAGE_TYPE)));
+        for (Runner<?, ?> runner : runners) named.put(runner.name, bytes.applyAsLong(runner.number));
         return named;
     }
 
@@ -357,8 +368,8 @@ final class ProtocolDispatcher {
         for (Runner<?, ?> runner : runners) runner.dispatch(new Input.DigestMismatch<>(peer), node);
     }
 
-    void onStreamFailed(Address peer, NodeContext node) {
-        for (Runner<?, ?> runner : runners) runner.dispatch(new Input.StreamFailed<>(peer), node);
+    void onSendFailed(Address peer, NodeContext node) {
+        for (Runner<?, ?> runner : runners) runner.dispatch(new Input.SendFailed<>(peer), node);
     }
 
     void beforeProbe(Address peer, NodeContext node) {

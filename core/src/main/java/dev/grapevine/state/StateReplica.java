@@ -475,7 +475,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         Encoded encoded = Encoded.of(message);
         if (isCatchUp) chargeCatchUp(encoded.sizeBytes());
         else charge(encoded.sizeBytes());
-        effects.add(new Effect.Send<>(to, encoded, stream || encoded.sizeBytes() > datagramBytes));
+        effects.add(new Effect.Send<>(to, encoded, stream));
     }
 
     void charge(int bytes) {

@@ -31,7 +31,7 @@ final class MemberAnnouncer {
     /** The largest cluster whose table fits in a few packets. */
     static final int SMALL_CLUSTER = 144;
 
-    private static final int PACKET_BYTES = 1_200; // larger messages use TCP
+    private static final int PACKET_BYTES = 1_000; // with the headers, this fits a packet of 1,200 bytes
     private static final int FIRST_SEQUENCE = 1 << 14; // above those of probes
     private static final int SEQUENCES = 3 << 14;
     private static final int MAX_PENDING = 64;

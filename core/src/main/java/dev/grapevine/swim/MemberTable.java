@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import java.util.Objects;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberTable {
     private static final int LARGE_TABLE_ROWS = 1_024;
+
+    final AddressIndex addresses = new AddressIndex(this);
 
     private Member[] members = new Member[16];
     private Provenance[] provenance = new Provenance[16]; // as of insertion; later changes are in the MemberState
@@ -130,6 +133,7 @@ final class MemberTable {
         provenance[row] = origin;
         hashes[row] = Member.hash(member.name());
         link(size++);
+        addresses.onAdded(row);
         updateTotals(row, 1);
         return row;
     }
@@ -137,6 +141,9 @@ final class MemberTable {
     /** Replaces a member; the name must stay the same. */
     void update(MemberState state, Member member) {
         updateTotals(state.row, -1);
+        if (!member.address().equals(state.member.address())
+                || !Objects.equals(member.alternateAddress(), state.member.alternateAddress()))
+            addresses.onGone(state.member);
         members[state.row] = member;
         state.member = member;
         updateTotals(state.row, 1);
@@ -147,6 +154,7 @@ final class MemberTable {
         int row = state.row;
         updateTotals(row, -1);
         unlink(row);
+        addresses.onGone(state.member);
         state.row = -1;
         int last = --size;
         if (row != last) {

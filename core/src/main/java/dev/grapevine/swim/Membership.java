@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import java.util.function.Predicate;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.membership.Evidence;
@@ -80,8 +81,11 @@ public final class Membership {
          */
         record DigestMismatch(Address peer) implements Effect {}
 
-        /** A member acked a UDP probe after {@code roundTripNanos}. */
+        /** A member acked a direct probe after {@code roundTripNanos}. */
         record RttMeasured(Member member, long roundTripNanos) implements Effect {}
+
+        /** A member acked an indirect or TCP probe, but not the direct one. */
+        record DirectProbeFailed(Address peer) implements Effect {}
 
         /** This node's leave has been gossiped. */
         record LeaveDone() implements Effect {}
@@ -313,6 +317,22 @@ public final class Membership {
     /** Returns the member with that name; null if it is unknown. */
     public @Nullable Member member(String name) {
         return context.table.member(name);
+    }
+
+    /** Returns the member with this address, a live one if there are several; null for none. */
+    public @Nullable Member memberAt(Address address) {
+        return context.table.addresses.memberAt(address);
+    }
+
+    /** Returns the {@link Member#nameTag} of the member that has or last had this address; 0 if that is not known. */
+    public int nameTagAt(Address address) {
+        // Neighbors in a partial view come and go, so their former addresses say nothing.
+        return hasPartialView() && memberAt(address) == null ? 0 : context.table.addresses.nameTagAt(address);
+    }
+
+    /** Tells the failure detector to which addresses its direct probes take TCP, for its evidence. */
+    public void setUsesTcp(Predicate<Address> usesTcp) {
+        prober.setUsesTcp(usesTcp);
     }
 
     /** Returns a counter that changes whenever the result of {@link #members} changes. */

@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import java.util.function.Predicate;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.membership.Evidence;
@@ -88,8 +89,6 @@ final class Prober {
     private static final int MAX_PROBES = 1_024; // limits the probes that anti-entropy triggers
     private static final int SEQUENCES = 1 << 14; // two bytes as a varint
     private static final int CANDIDATES_PER_RELAY = 3;
-    private static final int FALLBACK_ACK_THRESHOLD =
-            5; // at 10 % loss, chance alone produces this streak once in 4000 probes
 
     private final MembershipContext context;
     private final SuspicionTracker suspicions;
@@ -98,6 +97,7 @@ final class Prober {
     private final Map<Integer, Relay> relays = new LinkedHashMap<>();
     private int sequence;
     private ToLongBiFunction<Member, Member> detour = (relay, target) -> -1;
+    private Predicate<Address> usesTcp = address -> false;
 
     Prober(MembershipContext context, SuspicionTracker suspicions) {
         this.context = context;
@@ -112,6 +112,11 @@ final class Prober {
     /** Prefers relays with a short {@code detour} from now on. */
     void preferRelays(ToLongBiFunction<Member, Member> detour) {
         this.detour = detour;
+    }
+
+    /** Labels the evidence of direct probes by the protocol that they take. */
+    void setUsesTcp(Predicate<Address> usesTcp) {
+        this.usesTcp = usesTcp;
     }
 
     // ---- probing ----
@@ -202,7 +207,7 @@ final class Prober {
         }
         probe.udpTimedOut = true;
         probe.timeoutRestarted = false;
-        observe(probe, ProbeType.UDP, "", ProbeResult.TIMEOUT);
+        observe(probe, usesTcp.test(probe.target.address()) ? ProbeType.TCP : ProbeType.UDP, "", ProbeResult.TIMEOUT);
         long timeout = timeout(probe.state);
         if (isReconnect(probe.purpose)) {
             fail(probe);
@@ -347,46 +352,26 @@ final class Prober {
         MemberState state = probe.state;
         state.ackedNanos = context.nowNanos;
         if (state.phiAccrual != null) state.phiAccrual.onResponse(context.nowNanos);
-        context.health.onProbeAcked(probe.purpose == Purpose.ROUTINE, type == ProbeType.UDP);
+        boolean isDirect = type != ProbeType.INDIRECT && !from.isStream();
+        context.health.onProbeAcked(probe.purpose == Purpose.ROUTINE, isDirect);
         // The member is alive, and its refutation is in flight or lost. Check again later, or the suspicion would never
         // end.
         if (probe.purpose == Purpose.FINAL_CHECK && state.suspicion != null) suspicions.postpone(state);
-        if (type == ProbeType.UDP) {
+        if (isDirect) {
             rtt.addSample(context.nowNanos - probe.startedNanos);
             state.rttMicros = RttEstimator.smooth(state.rttMicros, context.nowNanos - probe.startedNanos);
             context.effects.add(new Membership.Effect.RttMeasured(state.member, context.nowNanos - probe.startedNanos));
         }
-        trackFallbacks(probe, type);
+        if (!isDirect && probe.udpTimedOut)
+            context.effects.add(new Membership.Effect.DirectProbeFailed(state.member.address()));
         probe.callback.accept(true);
         if (type != ProbeType.INDIRECT) antiEntropy.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
     }
 
     private static @Nullable ProbeType ackType(Probe probe, Route from) {
         if (from.isStream()) return probe.tcpStarted ? ProbeType.TCP : null;
-        if (from.address().equals(probe.target.address())) return ProbeType.UDP;
+        if (from.address().equals(probe.target.address())) return from.isTcp() ? ProbeType.TCP : ProbeType.UDP;
         return probe.relays.containsKey(from.address()) ? ProbeType.INDIRECT : null;
-    }
-
-    // Reports a member that repeatedly acks only indirectly or over TCP: it is alive, but UDP between us is broken.
-    private void trackFallbacks(Probe probe, ProbeType type) {
-        MemberState state = probe.state;
-        if (type == ProbeType.UDP) {
-            if (state.fallbackAcks >= FALLBACK_ACK_THRESHOLD) publishPathBroken(probe, type, true);
-            state.fallbackAcks = 0;
-        } else if (probe.udpTimedOut && state.fallbackAcks < FALLBACK_ACK_THRESHOLD) {
-            state.fallbackAcks++;
-            if (state.fallbackAcks == FALLBACK_ACK_THRESHOLD) publishPathBroken(probe, type, false);
-        }
-    }
-
-    private void publishPathBroken(Probe probe, ProbeType type, boolean restored) {
-        observe(probe, type, "", ProbeResult.ACK);
-        String reason = restored
-                ? "direct UDP probes succeed again"
-                : "direct UDP probes fail, but indirect or TCP probes succeed";
-        Evidence evidence = suspicions.evidence(probe.state, probe.observations, reason);
-        probe.state.addEvidence(evidence);
-        context.publish(new MembershipEvent.PathBroken(probe.state.member, ProbeType.UDP, restored, evidence));
     }
 
     void onNack(Message.Nack nack, Route from) {
@@ -427,7 +412,9 @@ final class Prober {
                         request.sequence(),
                         request.address(),
                         context.nowNanos + context.settings.probeIntervalNanos()));
-        context.send(request.address(), new Message.Ping(relaySequence, request.target(), 0));
+        // Whoever has an unknown address may belong to another cluster, and would answer with its identity.
+        if (context.table.addresses.memberAt(request.address()) != null || !context.view().needsAgreement())
+            context.send(request.address(), new Message.Ping(relaySequence, request.target(), 0));
         context.timers.set(new Timer.RelayNack(relaySequence), context.nowNanos + timeout * 4 / 5);
     }
 

@@ -6,10 +6,16 @@ import dev.grapevine.core.Address;
  * How a message arrived, and thus how to reply.
  *
  * @param address the source of the datagram or the remote end of the stream
- * @param stream the stream's id; 0 for UDP
+ * @param stream the id of a stream that was opened for one request; otherwise 0
+ * @param isTcp whether it came over TCP, which the transport also uses for datagrams where UDP fails
  */
-public record Route(Address address, long stream) {
-    /** Returns the UDP route to an address. */
+public record Route(Address address, long stream, boolean isTcp) {
+    /** Creates the route of a datagram over UDP if {@code stream} is 0, otherwise of that stream. */
+    public Route(Address address, long stream) {
+        this(address, stream, stream != 0);
+    }
+
+    /** Returns the datagram route to an address. */
     public static Route datagram(Address address) {
         return new Route(address, 0);
     }

@@ -172,8 +172,9 @@ final class SeedList {
     void onRetryDue(int index) {
         Seed seed = seeds.get(index);
         if (seed.responded || !seed.configured && seed.attempts >= FAST_ATTEMPTS && context.table.live() > 1) return;
+        // A name is resolved before each contact: its old addresses may belong to another application by now.
         if (seed.needsResolving) context.effects.add(new Membership.Effect.Resolve(seed.host, seed.port));
-        contact(seed);
+        else contact(seed);
         // Once in a cluster, a missing seed may be in another partition, so back off further than when alone. The first
         // retries are fast, because a packet may be lost, and a busy seed replies through other members.
         int maxShift = context.table.live() > 1 ? MAX_BACKOFF_SHIFT : MAX_BACKOFF_SHIFT_ALONE;
@@ -190,12 +191,11 @@ final class SeedList {
     }
 
     void onResolved(String host, int port, List<Address> addresses) {
-        if (addresses.isEmpty()) return; // keep the old addresses: DNS may be down
         List<Address> sorted = new ArrayList<>(addresses); // DNS servers rotate their records
         sorted.sort(null);
         for (Seed seed : seeds) {
-            if (!seed.host.equals(host) || seed.port != port || seed.addresses.equals(sorted)) continue;
-            seed.addresses = sorted;
+            if (!seed.host.equals(host) || seed.port != port || !seed.needsResolving) continue;
+            if (!sorted.isEmpty()) seed.addresses = sorted; // otherwise keep the old ones: DNS may be down
             contact(seed);
         }
     }

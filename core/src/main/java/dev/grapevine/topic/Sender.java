@@ -289,7 +289,7 @@ final class Sender {
     }
 
     /** Schedules an early retry, because messages to that peer may be lost. */
-    void onStreamFailed(Address peer) {
+    void onSendFailed(Address peer) {
         PeerLink link = context.peers.get(peer);
         if (link == null) return;
         link.clearServed();

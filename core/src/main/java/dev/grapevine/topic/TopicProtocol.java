@@ -96,7 +96,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                 if (nanos < 0 || context.joinedNanos != Long.MAX_VALUE) store.onSuspend(nanos);
             }
             case Input.DigestMismatch(Address peer) -> gapRepair.compare(peer);
-            case Input.StreamFailed(Address peer) -> sender.onStreamFailed(peer);
+            case Input.SendFailed(Address peer) -> sender.onSendFailed(peer);
             case Input.RttMeasured(Member member, long nanos) -> {
                 if (context.neighbors.contains(member.address())) context.peer(member.address()).rttNanos = nanos;
                 outages.ackedNanos = context.nowNanos;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The flags are the {@link Binding} (1, 2) and whether the body starts with a {@link Handshake} (4). The cluster tag
  * is a prefix of SHA-256(cluster name). The checksum covers bytes 4 to 7 of that hash, header bytes 0 to 2, and the
- * body. GCM's associated data are the whole hash, bytes 0 to 21, and eight bytes that are never sent. Those bind the
+ * body; in a packet for a member it is XORed with the receiver's name tag. GCM's associated data are the whole hash, bytes 0 to 21, and eight bytes that are never sent. Those bind the
  * packet to its receiver or connection: it cannot be decrypted anywhere else.
  *
  * <p>The salt identifies one process of the sender. Each salt has its own AES key, HMAC-SHA-256(key, salt). A nonce is
@@ -169,7 +169,8 @@ public final class Envelope {
      * its end.
      *
      * @param hasHandshake whether the body starts with a {@link Handshake}
-     * @param boundTo what the receiver must pass to {@link #body(ByteBuffer, long)}; ignored for plaintext
+     * @param boundTo what the receiver must pass to {@link #body(ByteBuffer, long)}. Plaintext uses it only with {@link
+     *     Binding#MEMBER}, and only its low 32 bits, where 0 stands for any receiver
      * @param keyId the key to encrypt with; the primary key is used if there is no such key
      */
     public void finishPacket(
@@ -178,7 +179,8 @@ public final class Envelope {
         int first = VERSION | binding.ordinal() | (hasHandshake ? HANDSHAKE_FLAG : 0);
         packet.put(start, (byte) (ring == null ? first : first | ENCRYPTED_FLAG))
                 .putShort(start + 1, clusterTag);
-        if (ring == null) packet.putInt(start + CHECKSUM_OFFSET, checksum(packet, start, packet.position()));
+        int receiverTag = binding == Binding.MEMBER ? (int) boundTo : 0;
+        if (ring == null) packet.putInt(start + CHECKSUM_OFFSET, checksum(packet, start, packet.position()) ^ receiverTag);
         else encrypt(packet, start, ring.keyFor(keyId), boundTo);
     }
 
@@ -233,6 +235,11 @@ public final class Envelope {
         return (packet.get(packet.position()) & 3) == binding.ordinal();
     }
 
+    /** Returns whether a packet's header claims encryption. The packet need not be valid. */
+    public static boolean claimsEncryption(ByteBuffer packet) {
+        return packet.hasRemaining() && (packet.get(packet.position()) & ENCRYPTED_FLAG) != 0;
+    }
+
     /** Returns whether the body begins with a {@link Handshake}. */
     public boolean hasHandshake(ByteBuffer packet) {
         return (packet.get(packet.position()) & HANDSHAKE_FLAG) != 0;
@@ -270,15 +277,24 @@ public final class Envelope {
      * @throws MalformedPacketException if the packet is corrupt or forged, or its cluster or encryption setting differs
      */
     public ByteBuffer body(ByteBuffer packet, long boundTo) {
-        binding(packet);
+        Binding binding = binding(packet);
         EncryptionKeys ring = keys;
-        return ring == null ? plaintextBody(packet) : decrypt(packet, ring, boundTo);
+        if (ring != null) return decrypt(packet, ring, boundTo);
+        int start = packet.position();
+        int receiverTag = packet.getInt(start + CHECKSUM_OFFSET) ^ checksum(packet, start, packet.limit());
+        if (receiverTag != 0 && (binding != Binding.MEMBER || receiverTag != (int) boundTo))
+            throw new MalformedPacketException(Reason.BAD_CHECKSUM, start + CHECKSUM_OFFSET);
+        return plaintextBody(packet);
+    }
+
+    /** Returns the body of a plaintext packet for any receiver, and so without verifying its checksum. For tools. */
+    public ByteBuffer uncheckedBody(ByteBuffer packet) {
+        binding(packet);
+        return plaintextBody(packet);
     }
 
     private ByteBuffer plaintextBody(ByteBuffer packet) {
         int start = packet.position();
-        if (packet.getInt(start + CHECKSUM_OFFSET) != checksum(packet, start, packet.limit()))
-            throw new MalformedPacketException(Reason.BAD_CHECKSUM, start + CHECKSUM_OFFSET);
         if (!packet.hasArray())
             return packet.slice(start + PLAINTEXT_OVERHEAD_BYTES, packet.remaining() - PLAINTEXT_OVERHEAD_BYTES);
         int offset = packet.arrayOffset() + start;
@@ -345,17 +361,21 @@ public final class Envelope {
 
     // ---- stream hello
 
-    /** Returns the first message of an accepted connection: a packet prefix, an 8-byte nonce, and the key ids. */
-    public byte[] hello(long helloNonce) {
+    /**
+     * Returns the first message of either side of a connection: a packet prefix, a value, and the key ids.
+     *
+     * @param value the server's nonce, or the name tag that the client asks for
+     */
+    public byte[] hello(long value) {
         List<Integer> ids = keyIds();
         ByteBuffer hello = ByteBuffer.allocate(HELLO_HEADER_BYTES + 8 + ids.size());
-        hello.put((byte) (VERSION | ENCRYPTED_FLAG | Binding.STREAM.ordinal())).putShort(clusterTag);
-        hello.putLong(helloNonce);
+        hello.put((byte) (VERSION | (keys == null ? 0 : ENCRYPTED_FLAG) | Binding.STREAM.ordinal())).putShort(clusterTag);
+        hello.putLong(value);
         for (int id : ids) hello.put((byte) id);
         return hello.array();
     }
 
-    /** Reads the nonce of a hello. The key ids remain in the buffer. */
+    /** Reads the value of a hello. The key ids remain in the buffer. */
     public long readHello(ByteBuffer hello) {
         checkHeader(hello);
         return Wire.i64(hello.position(hello.position() + HELLO_HEADER_BYTES));

@@ -15,7 +15,9 @@ public final class ProcessSecret {
         /** Proves that a node receives packets at its address. */
         COOKIE,
         /** Makes each connection unique. */
-        HELLO
+        HELLO,
+        /** Identifies a path or channel in acks. */
+        TOKEN
     }
 
     private final MessageDigest sha = Hash.sha256();

@@ -504,7 +504,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
             }
             case Action.MembershipUpdate() -> updateMembership(node);
             case Action.StreamFailure(int peer) -> {
-                if (sameGeneration) handle(node, new Input.StreamFailed<>(address(peer)));
+                if (sameGeneration) handle(node, new Input.SendFailed<>(address(peer)));
             }
             case Action.Arrival(int from, byte[] encoded, int stream) -> {
                 if (nodes.get(from).group == node.group && (stream < 0 || stream == streamFailures(from, node.index)))

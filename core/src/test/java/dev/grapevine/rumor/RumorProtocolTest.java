@@ -1,5 +1,6 @@
 package dev.grapevine.rumor;
 
+import dev.grapevine.wire.Encodable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
@@ -126,12 +127,12 @@ class RumorProtocolTest {
     }
 
     @Test
-    void aLargeRumorGoesByStreamAndATooLargeOneIsRejectedWithTheLimit() {
+    void aLargeRumorGoesInOneMessageAndATooLargeOneIsRejectedWithTheLimit() {
         receive(peerB, new Payloads(List.of(payload(1, 0, 5_000))));
         assertThat(receive(peerC, new Request(ranges(1, 1))))
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        Effect.Send.class, send -> assertThat(send.byStream()).isTrue());
+                        Effect.Send.class, send -> assertThat(((Encodable) send.message()).sizeBytes()).isGreaterThan(5_000));
         assertThat(threeNodes
                         .net
                         .submit(0, new PublishRumor(new byte[(1 << 20) + 1]))

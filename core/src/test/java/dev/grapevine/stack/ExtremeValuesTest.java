@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.transport.engine.TypedMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.aggregate.AggregateCommand;
@@ -299,7 +300,7 @@ class ExtremeValuesTest {
                 ByteBuffer.allocate(4096 + (message instanceof Encodable encodable ? encodable.sizeBytes() : 0));
         envelope.beginPacket(packet);
         if (message != null)
-            new TypedMessage(type, (Encodable) message).put(packet); // a stream's first packet is empty
+            new TypedMessage(type, (Encodable) message).encode(packet); // a stream's first packet is empty
         envelope.finishPacket(packet, 0);
         return Arrays.copyOf(packet.array(), packet.position());
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.transport.PacketsRejected;
 import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.member;
 import static dev.grapevine.swim.Members.random;
@@ -69,9 +70,9 @@ class HostileBytesTest {
         Envelope envelope = new Envelope("c", keys, salt);
         ByteBuffer packet = ByteBuffer.allocate(4096);
         envelope.beginPacket(packet);
-        for (Message message : messages) TypedMessage.of(message).put(packet);
+        for (Message message : messages) TestPackets.typed(message).encode(packet);
         if (keys == null) envelope.finishPacket(packet, 0);
-        else envelope.finishPacket(packet, 0, Binding.MEMBER, false, PeerSessions.identity(NODE), -1);
+        else envelope.finishPacket(packet, 0, Binding.MEMBER, false, TestPackets.identity(NODE), -1);
         return Arrays.copyOf(packet.array(), packet.position());
     }
 
@@ -133,7 +134,7 @@ class HostileBytesTest {
                 .allMatch(reply -> ((Effect.SendDatagram) reply).packet().remaining() <= 25);
         assertThat(effects.list().stream()
                         .filter(Effect.Publish.class::isInstance)
-                        .map(effect -> ((NodeEvent.PacketsRejected) ((Effect.Publish) effect).event()).reason()))
+                        .map(effect -> ((PacketsRejected) ((Effect.Publish) effect).event()).reason()))
                 .as("one event for each kind of configuration mismatch")
                 .containsExactlyInAnyOrder(Reason.UNKNOWN_VERSION, Reason.OTHER_CLUSTER, Reason.ENCRYPTION_MISMATCH);
         assertThat(badPackets(node)).isEqualTo(runs);
@@ -222,7 +223,7 @@ class HostileBytesTest {
         ByteBuffer packet = ByteBuffer.allocate(200);
         envelope.beginPacket(packet);
         packet.put((byte) 200).put((byte) 3).put(new byte[] {1, 2, 3});
-        TypedMessage.of(new Message.MemberRecord(member(99))).put(packet);
+        TestPackets.typed(new Message.MemberRecord(member(99))).encode(packet);
         envelope.finishPacket(packet, 0);
         handle(node, new Input.Datagram(address(1), packet.flip()));
         assertThat(node.membership().members()).contains(member(99));

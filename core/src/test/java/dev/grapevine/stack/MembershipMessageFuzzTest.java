@@ -34,8 +34,8 @@ class MembershipMessageFuzzTest {
     }
 
     private static ByteBuffer encode(Message message) {
-        ByteBuffer bytes = ByteBuffer.allocate(TypedMessage.of(message).sizeBytes());
-        TypedMessage.of(message).put(bytes);
+        ByteBuffer bytes = ByteBuffer.allocate(TestPackets.typed(message).sizeBytes());
+        TestPackets.typed(message).encode(bytes);
         if (bytes.hasRemaining()) throw new AssertionError("wrong sizeBytes(): " + message);
         return bytes.flip();
     }

@@ -100,7 +100,7 @@ class MembershipMessageTest {
 
     private static ByteBuffer encoded(Message message) {
         ByteBuffer buffer = ByteBuffer.allocate(4096);
-        TypedMessage.of(message).put(buffer);
+        TestPackets.typed(message).encode(buffer);
         return buffer.flip();
     }
 
@@ -115,7 +115,7 @@ class MembershipMessageTest {
     @MethodSource("messages")
     void aMessageIsReadAsWrittenAndItsSizeIsExact(Message message) {
         ByteBuffer packet = encoded(message);
-        assertThat(TypedMessage.of(message).sizeBytes()).isEqualTo(packet.remaining());
+        assertThat(TestPackets.typed(message).sizeBytes()).isEqualTo(packet.remaining());
         Message decoded = decoded(packet);
         assertThat(packet.hasRemaining()).isFalse();
         // Records with arrays have no value equality, so compare their bytes.
@@ -165,9 +165,9 @@ class MembershipMessageTest {
     @Test
     void aPingAndItsAckStayWithinTheIdleBudget() {
         // docs/protocols/native.md: a probe's sequence number takes at most two bytes.
-        assertThat(TypedMessage.of(new Message.Ping((1 << 14) - 1, -1, -1)).sizeBytes())
+        assertThat(TestPackets.typed(new Message.Ping((1 << 14) - 1, -1, -1)).sizeBytes())
                 .isEqualTo(12);
-        assertThat(TypedMessage.of(new Message.Ack((1 << 14) - 1, 0)).sizeBytes())
+        assertThat(TestPackets.typed(new Message.Ack((1 << 14) - 1, 0)).sizeBytes())
                 .isEqualTo(4);
     }
 

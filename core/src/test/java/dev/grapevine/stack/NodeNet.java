@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.transport.engine.FrameDecoder;
 import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.random;
 
@@ -108,6 +109,7 @@ class NodeNet {
     void sendByStream(int from, int to, byte[]... packets) {
         long stream = - ++order;
         schedule(to, 1, new Input.StreamAccepted(stream, address(from + 1)));
+        schedule(to, 1, new Input.StreamBytes(stream, TestPackets.clientHello("c")));
         for (byte[] packet : packets) {
             ByteBuffer frame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + packet.length);
             schedule(

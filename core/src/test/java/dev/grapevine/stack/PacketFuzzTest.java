@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.transport.engine.FrameDecoder;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
@@ -37,10 +38,12 @@ class PacketFuzzTest {
 
         handle(node, new Input.Datagram(PEER, packet.duplicate().position(FrameDecoder.HEADER_BYTES)), 1);
         long bad = badPackets(node);
-        if (bad + node.goodPackets() != 1) throw new AssertionError("counted " + bad + "+" + node.goodPackets());
-        if (bad == 1 && node.membership().liveMembers() != 1)
+        // A packet may contain relayed ones, which count too.
+        if (bad + node.goodPackets() < 1) throw new AssertionError("counted " + bad + "+" + node.goodPackets());
+        if (node.goodPackets() == 0 && node.membership().liveMembers() != 1)
             throw new AssertionError("a bad packet changed the member table");
         handle(node, new Input.StreamAccepted(-1, PEER), 2);
+        handle(node, new Input.StreamBytes(-1, TestPackets.clientHello("fuzz")), 2);
         ByteBuffer firstFrame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes());
         firstFrame.putInt(envelope.overheadBytes());
         envelope.beginPacket(firstFrame);

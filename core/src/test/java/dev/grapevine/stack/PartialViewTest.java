@@ -61,8 +61,8 @@ class PartialViewTest {
 
     private static byte[] bytes(HyParView.Message message) {
         Message wrapped = new Message.Overlay(member(1), message);
-        ByteBuffer bytes = ByteBuffer.allocate(TypedMessage.of(wrapped).sizeBytes());
-        TypedMessage.of(wrapped).put(bytes);
+        ByteBuffer bytes = ByteBuffer.allocate(TestPackets.typed(wrapped).sizeBytes());
+        TestPackets.typed(wrapped).encode(bytes);
         assertThat(bytes.hasRemaining()).isFalse();
         return Arrays.copyOfRange(bytes.array(), 2, bytes.capacity());
     }
@@ -77,7 +77,7 @@ class PartialViewTest {
         if (message instanceof Message.Join) TestHandshake.validate(node, envelope, address(from), effects);
         ByteBuffer packet = ByteBuffer.allocate(2048);
         envelope.beginPacket(packet);
-        TypedMessage.of(message).put(packet);
+        TestPackets.typed(message).encode(packet);
         envelope.finishPacket(packet, 0);
         node.handle(new Input.Datagram(address(from), packet.flip()), 1, effects);
         List<HyParView.Message> replies = new ArrayList<>();
@@ -148,7 +148,7 @@ class PartialViewTest {
             try {
                 Message message = Message.decode(OVERLAY, ByteBuffer.wrap(bytes), member -> member);
                 ByteBuffer reencoded = ByteBuffer.allocate(1_000);
-                TypedMessage.of(message).put(reencoded);
+                TestPackets.typed(message).encode(reencoded);
                 Wire.varint(reencoded.flip().position(1));
                 assertThat(Message.decode(OVERLAY, reencoded, member -> member)).isEqualTo(message);
                 valid++;

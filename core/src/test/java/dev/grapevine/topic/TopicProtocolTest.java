@@ -533,7 +533,7 @@ class TopicProtocolTest {
         assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 2_000 * MS))
                 .noneMatch(effect -> effect.toString().contains("Payload"));
-        handle(new Input.StreamFailed<>(C), 2_001 * MS);
+        handle(new Input.SendFailed<>(C), 2_001 * MS);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 2_002 * MS))
                 .anyMatch(effect -> effect.toString().contains("Payload"));
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.sim;
 
+import dev.grapevine.transport.PacketsRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
@@ -280,17 +281,17 @@ class AttackerTest {
         Address seed = sim.hosts().getFirst().address();
         assertThat(rejections())
                 .containsExactlyInAnyOrder(
-                        new NodeEvent.PacketsRejected(wrongKey.address(), Reason.UNKNOWN_KEY, 1),
-                        new NodeEvent.PacketsRejected(seed, Reason.UNKNOWN_KEY, 1),
-                        new NodeEvent.PacketsRejected(plaintext.address(), Reason.ENCRYPTION_MISMATCH, 1),
-                        new NodeEvent.PacketsRejected(seed, Reason.ENCRYPTION_MISMATCH, 1));
+                        new PacketsRejected(wrongKey.address(), Reason.UNKNOWN_KEY, 1),
+                        new PacketsRejected(seed, Reason.UNKNOWN_KEY, 1),
+                        new PacketsRejected(plaintext.address(), Reason.ENCRYPTION_MISMATCH, 1),
+                        new PacketsRejected(seed, Reason.ENCRYPTION_MISMATCH, 1));
         sim.runFor(Duration.ofMinutes(1));
         assertThat(rejections()).as("once a minute each").hasSize(8);
     }
 
     private List<Event> rejections() {
         return events.stream()
-                .filter(NodeEvent.PacketsRejected.class::isInstance)
+                .filter(PacketsRejected.class::isInstance)
                 .toList();
     }
 }

@@ -1,11 +1,11 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.core.Effects;
-import dev.grapevine.stack.FrameDecoder;
+import dev.grapevine.transport.engine.FrameDecoder;
 import dev.grapevine.stack.Inspection;
 import dev.grapevine.stack.InspectionReport;
-import dev.grapevine.stack.StreamSession;
-import dev.grapevine.stack.TypedMessage;
+import dev.grapevine.transport.engine.StreamSession;
+import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
@@ -21,6 +21,7 @@ final class InspectionClient {
     private final StreamSession cipher;
     private final FrameDecoder frames = new FrameDecoder(MAX_RESPONSE_BYTES);
     private final TypedMessage request;
+    private boolean helloSent;
     private boolean requestSent;
 
     /**
@@ -37,6 +38,10 @@ final class InspectionClient {
 
     /** Returns the bytes to send next, usually none. Call it first, and after each {@link #received}. */
     byte[] nextOutput() {
+        if (!helloSent) {
+            helloSent = true;
+            return cipher.clientHello(0).array();
+        }
         if (requestSent || !cipher.isReady()) return new byte[0];
         requestSent = true;
         Effects buffers = new Effects();
@@ -59,7 +64,7 @@ final class InspectionClient {
         frames.add(chunk);
         for (ByteBuffer packet; (packet = frames.next()) != null; ) {
             if (!cipher.isReady()) {
-                cipher.onHello(packet);
+                cipher.onServerHello(packet);
                 continue;
             }
             List<byte[]> reports = new ArrayList<>();

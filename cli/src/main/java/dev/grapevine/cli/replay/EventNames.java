@@ -2,7 +2,7 @@ package dev.grapevine.cli.replay;
 
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.MembershipEvent.PathBroken;
+import dev.grapevine.transport.PathChanged;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.sim.scenario.EventText;
 import java.util.Locale;
@@ -27,7 +27,7 @@ final class EventNames {
     static @Nullable String subject(Event event) {
         return switch (event) {
             case MemberChanged change -> change.member().name();
-            case PathBroken broken -> broken.member().name();
+            case PathChanged changed -> changed.status().member();
             case Rumor rumor -> rumor.id();
             default -> null;
         };

@@ -27,7 +27,7 @@ final class ExtremeValueMutator implements UnaryOperator<byte[]> {
         if (envelope.hasHandshake(buffer)) return packet;
         byte[] body;
         try {
-            ByteBuffer read = envelope.body(buffer);
+            ByteBuffer read = envelope.uncheckedBody(buffer);
             body = new byte[read.remaining()];
             read.get(body);
         } catch (MalformedPacketException e) {

@@ -1,4 +1,4 @@
-package dev.grapevine.stack;
+package dev.grapevine.transport.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,21 +1,18 @@
-package dev.grapevine.stack;
+package dev.grapevine.transport.engine;
 
-import dev.grapevine.swim.Message;
 import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.function.ObjIntConsumer;
 
 /**
  * A message with its wire type. A packet body is a sequence of these in TLV form: type, varint length, fields. A
- * protocol's messages use its number as their type; membership uses the types below those.
+ * protocol's messages use its number as their type; membership and the transport use the types below those.
  */
-public record TypedMessage(int type, Encodable message) {
-    static TypedMessage of(Message message) {
-        return new TypedMessage(message.type(), message);
-    }
-
-    int sizeBytes() {
+public record TypedMessage(int type, Encodable message) implements Encodable {
+    @Override
+    public int sizeBytes() {
         return sizeBytes(message.sizeBytes());
     }
 
@@ -24,9 +21,13 @@ public record TypedMessage(int type, Encodable message) {
         return 1 + Wire.varintSize(fieldBytes) + fieldBytes;
     }
 
-    void put(ByteBuffer into) {
-        Wire.putVarint(into.put((byte) type), message.sizeBytes());
-        message.encode(into);
+    /** Visits the fields for writing; {@link #forEach} reads. */
+    @Override
+    public TypedMessage visitFields(Fields f) {
+        f.u8(type);
+        f.varint(message.sizeBytes());
+        message.visitFields(f);
+        return this;
     }
 
     /**

@@ -1,4 +1,4 @@
-package dev.grapevine.stack;
+package dev.grapevine.transport.engine;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.wire.MalformedPacketException;

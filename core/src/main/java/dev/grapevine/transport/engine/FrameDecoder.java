@@ -1,4 +1,4 @@
-package dev.grapevine.stack;
+package dev.grapevine.transport.engine;
 
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** Splits a TCP stream into length-prefixed packets. */
 public final class FrameDecoder {
     /** Size of the length prefix. */
-    static final int HEADER_BYTES = 4;
+    public static final int HEADER_BYTES = 4;
+
+    /** The largest packet of a stream: a payload of 16 MiB and its envelope. */
+    public static final int MAX_PACKET_BYTES = 17 << 20;
 
     private static final byte[] EMPTY = new byte[0];
 

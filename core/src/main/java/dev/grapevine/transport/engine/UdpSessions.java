@@ -1,4 +1,4 @@
-package dev.grapevine.stack;
+package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * unvalidated address gets at most three times the bytes it sent. Packets are buffered until a {@link Handshake}
  * completes if the receiver's identity is unknown or if they would exceed that limit.
  */
-final class PeerSessions {
+final class UdpSessions {
     private static final int AMPLIFICATION = 3; // RFC 9000, section 8.1
     private static final int MAX_PENDING_BYTES = 4 << 20;
     private static final long PENDING_TIMEOUT_NANOS = 2_000_000_000L; // the protocols have retried by then
@@ -37,7 +37,6 @@ final class PeerSessions {
     private static final long COOKIE_ROTATION_NANOS = 3_600_000_000_000L;
     private static final int MAX_REPLIES_PER_SECOND = 100; // per second, to packets that cannot be decrypted
     private static final long SECOND_NANOS = 1_000_000_000L;
-    private static final long REPORT_INTERVAL_NANOS = 60_000_000_000L;
     private static final int MIN_SENDERS = 4096;
     private static final int MAX_IDENTITIES = 4;
 
@@ -51,6 +50,7 @@ final class PeerSessions {
         final long sinceNanos;
         int bytes;
         long requestedNanos;
+        boolean hasJoin;
 
         PendingPackets(Address to, long nowNanos) {
             this.to = to;
@@ -59,12 +59,10 @@ final class PeerSessions {
         }
     }
 
+    private final TransportContext context;
     private final Envelope envelope;
     private final long idleTimeoutNanos;
     private final ProcessSecret secret;
-    private final long[] badCounts = new long[Reason.values().length];
-    private final long[] reportedCounts = new long[badCounts.length]; // bad packets already reported in an event
-    private final long[] reportedNanos = new long[badCounts.length];
     private final ReplayWindow replayWindow = new ReplayWindow();
     private final Map<Address, Peer> peers = new LinkedHashMap<>();
     private final Map<Long, PendingPackets> pending = new LinkedHashMap<>(); // by the cookie that must be echoed
@@ -74,14 +72,15 @@ final class PeerSessions {
     private final List<Long> identities =
             new ArrayList<>(); // identities under which peers may address this node, newest last
     private @Nullable Member self;
+    private int nameTag;
     private int memberCount;
     private long resets;
     private long replyWindowStartNanos;
     private int replies;
 
-    private Effects effects = new Effects();
     private long nowNanos;
     private @Nullable Address sender; // of the datagram being handled
+    private Address source = Address.loopback(0); // of that datagram; may be the sender's alternate address
     private boolean senderValidated;
     private long senderSalt;
     private int senderKeyId;
@@ -92,7 +91,8 @@ final class PeerSessions {
      *
      * @param idleTimeoutNanos a sender that was silent for this long must complete a new handshake
      */
-    PeerSessions(Envelope envelope, long idleTimeoutNanos) {
+    UdpSessions(TransportContext context, Envelope envelope, long idleTimeoutNanos) {
+        this.context = context;
         this.idleTimeoutNanos = idleTimeoutNanos;
         this.envelope = envelope;
         secret = envelope.secret();
@@ -102,26 +102,33 @@ final class PeerSessions {
     /**
      * Prepares for one input.
      *
-     * @param self this node's member record; packets for its recent generations are still accepted
      * @param members number of nodes that may send to this one
      */
     @SuppressWarnings("ReferenceEquality") // fast path when nothing has changed
-    void begin(long nowNanos, Effects effects, Member self, int members) {
-        this.nowNanos = nowNanos;
-        this.effects = effects;
-        this.memberCount = members;
+    void begin(int members) {
+        nowNanos = context.nowNanos;
+        memberCount = members;
         sender = null;
-        if (self == this.self) return;
-        this.self = self;
-        long identity = identity(self);
+        if (context.self == self) return;
+        self = context.self;
+        nameTag = context.self.nameTag();
+        long identity = identity(nameTag, context.self.generation());
         if (identities.contains(identity)) return;
         identities.add(identity);
         if (identities.size() > MAX_IDENTITIES) identities.removeFirst();
     }
 
-    /** Returns the identity to which packets for this member are bound. */
-    static long identity(Member member) {
-        return Hash.join(Hash.of(member.name()), member.generation());
+    /** Returns what packets for a process are bound to: its name tag, and a hash of its generation. */
+    private static long identity(int nameTag, long generation) {
+        return (long) nameTag << 32 | Hash.mix(generation) >>> 32;
+    }
+
+    boolean isEncrypted() {
+        return envelope.isEncrypted();
+    }
+
+    int overheadBytes() {
+        return envelope.overheadBytes();
     }
 
     /** Records the identity of a member that appeared in a valid packet. */
@@ -129,7 +136,7 @@ final class PeerSessions {
         if (!envelope.isEncrypted()) return;
         Peer peer = peers.get(member.address());
         if (peer == null || peer.generation < member.generation())
-            peers.put(member.address(), new Peer(identity(member), member.generation(), List.of()));
+            peers.put(member.address(), new Peer(identity(member.nameTag(), member.generation()), member.generation(), List.of()));
     }
 
     /**
@@ -147,8 +154,9 @@ final class PeerSessions {
      * node.
      */
     @Nullable
-    ByteBuffer decode(Address from, ByteBuffer packet) {
+    ByteBuffer decode(Address from, Address source, ByteBuffer packet) {
         sender = from;
+        this.source = source;
         senderValidated = isValidated(from);
         allowance = AMPLIFICATION * packet.remaining();
         boolean encrypted = envelope.isEncrypted() && packet.remaining() >= Envelope.ENCRYPTED_OVERHEAD_BYTES;
@@ -166,7 +174,7 @@ final class PeerSessions {
                 replyWithHandshake(from, cookie(from, nowNanos));
             return fresh && (handshake == null || body.hasRemaining()) ? body : null;
         } catch (MalformedPacketException e) {
-            onBadPacket(e.reason(), from);
+            context.onBadPacket(e.reason(), source);
             if (shouldReply(e.reason(), packet) && mayReply()) replyWithHandshake(from, 0);
             return null;
         }
@@ -191,36 +199,12 @@ final class PeerSessions {
     private static boolean shouldReply(Reason reason, ByteBuffer packet) {
         if (reason == Reason.DECRYPTION_FAILED || reason == Reason.UNKNOWN_KEY)
             return !Envelope.claimsBinding(packet, Binding.REPLY);
-        return isConfigMismatch(reason) && Envelope.claimsBinding(packet, Binding.UNBOUND);
-    }
-
-    private static boolean isConfigMismatch(Reason reason) {
-        return switch (reason) {
-            case OTHER_CLUSTER, UNKNOWN_KEY, DECRYPTION_FAILED, ENCRYPTION_MISMATCH -> true;
-            case TRUNCATED, TOO_LARGE, BAD_VALUE, BAD_UTF8, UNKNOWN_VERSION, BAD_CHECKSUM, REPLAYED -> false;
-        };
-    }
-
-    /** Counts a bad packet, and publishes an event if it suggests a misconfigured node. */
-    void onBadPacket(Reason reason, Address from) {
-        int index = reason.ordinal();
-        badCounts[index]++;
-        // Decryption failures are routine: a member that has not noticed a restart causes them too.
-        if (!isConfigMismatch(reason) && reason != Reason.UNKNOWN_VERSION || reason == Reason.DECRYPTION_FAILED) return;
-        if (reportedCounts[index] > 0 && nowNanos - reportedNanos[index] < REPORT_INTERVAL_NANOS) return;
-        effects.add(new Effect.Publish(
-                new NodeEvent.PacketsRejected(from, reason, badCounts[index] - reportedCounts[index])));
-        reportedCounts[index] = badCounts[index];
-        reportedNanos[index] = nowNanos;
-    }
-
-    /** Returns the number of packets dropped for this reason. */
-    long badPackets(Reason reason) {
-        return badCounts[reason.ordinal()];
+        return BadPackets.isConfigMismatch(reason) && Envelope.claimsBinding(packet, Binding.UNBOUND);
     }
 
     private ByteBuffer decrypt(Binding binding, ByteBuffer packet) {
-        if (!envelope.isEncrypted() || binding == Binding.UNBOUND) return envelope.body(packet);
+        if (!envelope.isEncrypted()) return envelope.body(packet, nameTag);
+        if (binding == Binding.UNBOUND) return envelope.body(packet);
         if (binding == Binding.STREAM) throw new MalformedPacketException(Reason.DECRYPTION_FAILED, packet.position());
         ByteBuffer body = binding == Binding.REPLY ? envelope.body(packet, envelope.salt()) : decryptForSelf(packet);
         if (replayWindow.senders() > MIN_SENDERS + 4 * memberCount) reset();
@@ -256,7 +240,7 @@ final class PeerSessions {
         replayWindow.clear();
         peers.clear();
         identities.clear();
-        identities.add(secret.derive(Purpose.SALT, ++resets, 0, 0));
+        identities.add(identity(nameTag, secret.derive(Purpose.SALT, ++resets, 0, 0)));
         envelope.renewSalt(nowNanos);
     }
 
@@ -271,19 +255,26 @@ final class PeerSessions {
         }
         if (handshake.echo() != 0 && isCookie(from, handshake.echo())) markValidated(from);
         if (!untrusted) updatePeer(from, handshake);
-        List<byte[]> bodies = packets == null ? List.of() : packets.bodies;
+        List<byte[]> bodies =
+                packets != null && (packets.hasJoin || isExpected(packets.to, handshake)) ? packets.bodies : List.of();
         int next = 0;
         if (handshake.cookie() != 0) {
             Handshake reply = newHandshake(handshake.cookie(), untrusted ? cookie(from, nowNanos) : 0);
-            int space = PacketWriter.MAX_BYTES - envelope.overheadBytes() - reply.sizeBytes();
+            int space = context.basePacketBytes() - envelope.overheadBytes() - reply.sizeBytes();
             byte[] first = bodies.isEmpty() || bodies.getFirst().length > space ? null : bodies.get(next++);
             transmit(from, Binding.REPLY, reply, first, senderKeyId);
         }
         for (; next < bodies.size(); next++) transmit(from, Binding.REPLY, null, bodies.get(next), senderKeyId);
     }
 
+    /** Returns false if the handshake is from another process than the member that this node knows at the address. */
+    private boolean isExpected(Address address, Handshake handshake) {
+        int expected = envelope.isEncrypted() ? context.host.receiverTag(address) : 0;
+        return expected == 0 || expected == (int) (handshake.identity() >>> 32);
+    }
+
     private void updatePeer(Address address, Handshake handshake) {
-        if (envelope.isEncrypted())
+        if (envelope.isEncrypted() && isExpected(address, handshake))
             peers.put(address, new Peer(handshake.identity(), handshake.generation(), handshake.keyIds()));
     }
 
@@ -334,9 +325,14 @@ final class PeerSessions {
         return (int) (hash >>> 32) | 1;
     }
 
-    /** Returns whether the sender of the current datagram is validated; true if the input is not a datagram. */
+    /** Returns whether the current input is a datagram from this address. */
+    boolean isSender(Address address) {
+        return address.equals(sender);
+    }
+
+    /** Returns whether the sender of the current datagram is validated. */
     boolean isSenderValidated() {
-        return sender == null || senderValidated;
+        return senderValidated;
     }
 
     // ---- sending
@@ -347,28 +343,30 @@ final class PeerSessions {
     }
 
     /**
-     * Sends a packet whose body ends at its position, immediately or after a handshake.
+     * Sends a packet, immediately or after a handshake.
      *
-     * @param containsJoin whether the packet contains a join, which requires a validated address
+     * @param isJoin whether it is for any process at the address, which must validate this node's first
      */
-    void send(Address to, ByteBuffer packet, boolean containsJoin) {
+    void send(Address to, ByteBuffer body, boolean isJoin) {
         boolean isReply = to.equals(sender);
         Peer peer = isReply ? null : peers.get(to);
-        int size = packet.position() - envelope.headerBytes() + envelope.overheadBytes();
-        if (containsJoin || size > allowance(to) || envelope.isEncrypted() && !isReply && peer == null) {
-            buffer(to, packet);
+        int size = body.remaining() + envelope.overheadBytes();
+        if (isJoin || size > allowance(to) || envelope.isEncrypted() && !isReply && peer == null) {
+            buffer(to, body, isJoin);
             return;
         }
+        ByteBuffer packet = context.effects.buffer(size);
+        envelope.beginPacket(packet);
+        packet.put(body);
         if (isReply) {
             allowance -= size;
             finishAndSend(to, packet, Binding.REPLY, false, senderSalt, senderKeyId);
-        } else if (peer == null) finishAndSend(to, packet, Binding.MEMBER, false, 0, -1);
+        } else if (peer == null) finishAndSend(to, packet, Binding.MEMBER, false, context.host.receiverTag(to), -1);
         else finishAndSend(to, packet, Binding.MEMBER, false, peer.identity, envelope.commonKeyId(peer.keyIds));
     }
 
-    private void buffer(Address to, ByteBuffer packet) {
-        byte[] body = new byte[packet.position() - envelope.headerBytes()];
-        packet.get(envelope.headerBytes(), body);
+    private void buffer(Address to, ByteBuffer bytes, boolean isJoin) {
+        byte[] body = Encoded.copyOf(bytes).bytes();
         long cookie = cookie(to, nowNanos);
         PendingPackets packets = pending.get(cookie);
         if (packets == null || nowNanos - packets.sinceNanos > PENDING_TIMEOUT_NANOS) {
@@ -378,6 +376,7 @@ final class PeerSessions {
         }
         if (packets.requestedNanos != nowNanos) startHandshake(to, cookie);
         packets.requestedNanos = nowNanos;
+        packets.hasJoin |= isJoin;
         packets.bodies.add(body);
         packets.bytes += body.length;
         pendingBytes += body.length;
@@ -399,7 +398,7 @@ final class PeerSessions {
     private void transmit(
             Address to, Binding binding, @Nullable Handshake handshake, byte @Nullable [] body, int keyId) {
         int size = (handshake == null ? 0 : handshake.sizeBytes()) + (body == null ? 0 : body.length);
-        ByteBuffer packet = effects.buffer(envelope.overheadBytes() + size);
+        ByteBuffer packet = context.effects.buffer(envelope.overheadBytes() + size);
         envelope.beginPacket(packet);
         if (handshake != null) handshake.encode(packet);
         if (body != null) packet.put(body);
@@ -410,6 +409,6 @@ final class PeerSessions {
     private void finishAndSend(
             Address to, ByteBuffer packet, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
         envelope.finishPacket(packet, 0, binding, hasHandshake, boundTo, keyId);
-        effects.add(new Effect.SendDatagram(to, packet.flip()));
+        context.effects.add(new Effect.SendDatagram(to.equals(sender) ? source : context.socketAddress(to), packet.flip()));
     }
 }

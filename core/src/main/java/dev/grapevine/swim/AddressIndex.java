@@ -1,0 +1,88 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.wire.Hash;
+import java.util.LinkedHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the members of a {@link MemberTable} by address. Several may share one, since addresses are reused. It also
+ * remembers who had the addresses that have left the table, because protocols may still send there for a while.
+ */
+final class AddressIndex {
+    private static final int MAX_FORMER = 1_024;
+    private static final int[] STALE = {};
+
+    private final MemberTable table;
+    private final LinkedHashMap<Address, Integer> formerNameTags = new LinkedHashMap<>();
+    private int[] slots = STALE; // row + 1 by hash slot; 0 is empty. Rebuilt on demand.
+    private int entries;
+    private int liveMatches; // of the last lookup
+
+    AddressIndex(MemberTable table) {
+        this.table = table;
+    }
+
+    void onAdded(int row) {
+        if (2 * (entries + 2) > slots.length) slots = STALE;
+        else link(row);
+    }
+
+    /** Handles a member that was removed, or whose addresses have changed. */
+    void onGone(Member member) {
+        slots = STALE;
+        formerNameTags.putLast(member.address(), member.nameTag());
+        if (formerNameTags.size() > MAX_FORMER) formerNameTags.pollFirstEntry();
+    }
+
+    /** Returns the member with this address: a live one if possible, and of several the one that started last. */
+    @Nullable
+    Member memberAt(Address address) {
+        if (slots.length == 0) rebuild();
+        Member best = null;
+        liveMatches = 0;
+        int mask = slots.length - 1;
+        for (int i = slot(address); slots[i] != 0; i = i + 1 & mask) {
+            Member member = table.member(slots[i] - 1);
+            if (!member.hasAddress(address) || member.equals(best)) continue;
+            if (member.isLive()) liveMatches++;
+            if (best == null
+                    || (member.isLive() == best.isLive() ? member.generation() > best.generation() : member.isLive()))
+                best = member;
+        }
+        return best;
+    }
+
+    /** Returns the {@link Member#nameTag} of the member that has or last had this address; 0 if that is not known. */
+    int nameTagAt(Address address) {
+        Member member = memberAt(address);
+        if (member == null) return formerNameTags.getOrDefault(address, 0);
+        return liveMatches > 1 ? 0 : member.nameTag(); // one has replaced the other, and both are members
+    }
+
+    private void rebuild() {
+        int addresses = table.size();
+        for (int row = 0; row < table.size(); row++) if (table.member(row).alternateAddress() != null) addresses++;
+        slots = new int[4 * Integer.highestOneBit(addresses + 2)];
+        entries = 0;
+        for (int row = 0; row < table.size(); row++) link(row);
+    }
+
+    private void link(int row) {
+        link(row, table.member(row).address());
+        Address alternate = table.member(row).alternateAddress();
+        if (alternate != null) link(row, alternate);
+    }
+
+    private void link(int row, Address address) {
+        int i = slot(address);
+        while (slots[i] != 0) i = i + 1 & slots.length - 1;
+        slots[i] = row + 1;
+        entries++;
+    }
+
+    private int slot(Address address) {
+        return (int) Hash.mix(address.hashCode()) & slots.length - 1;
+    }
+}

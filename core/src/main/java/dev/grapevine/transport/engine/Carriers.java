@@ -1,0 +1,128 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportMessage.Forward;
+import dev.grapevine.transport.engine.TransportMessage.PathProbe;
+import dev.grapevine.transport.engine.TransportMessage.Sender;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Fields;
+import java.nio.ByteBuffer;
+import java.util.function.Function;
+
+/** Puts packet bodies on a given carrier. It decides nothing, and repeats nothing. */
+final class Carriers {
+    private final TransportContext context;
+    private final Streams streams;
+    private final ConnectionPool pool;
+    private final Function<Address, Carrier> directCarrier;
+    private final UdpSessions sessions;
+    private final UdpSessions otherSessions; // the same, unless both plaintext and encryption are accepted
+    private UdpSessions receiving;
+
+    /** @param directCarrier returns the carrier for the hop to or from a relay */
+    Carriers(
+            TransportContext context,
+            Streams streams,
+            ConnectionPool pool,
+            long sessionIdleNanos,
+            Function<Address, Carrier> directCarrier) {
+        this.context = context;
+        this.streams = streams;
+        this.pool = pool;
+        this.directCarrier = directCarrier;
+        sessions = new UdpSessions(context, context.envelope, sessionIdleNanos);
+        otherSessions = context.otherEnvelope.isEncrypted() == context.envelope.isEncrypted()
+                ? sessions
+                : new UdpSessions(context, context.otherEnvelope, sessionIdleNanos);
+        receiving = sessions;
+    }
+
+    void begin(int members) {
+        sessions.begin(members);
+        otherSessions.begin(members);
+        receiving = sessions;
+    }
+
+    /** Decrypts a datagram and passes its body to the inbox. Returns false if there was nothing to pass. */
+    boolean onDatagram(Address from, ByteBuffer packet, Inbox inbox) {
+        receiving = Envelope.claimsEncryption(packet) == sessions.isEncrypted() ? sessions : otherSessions;
+        Address sender = context.advertisedAddress(from);
+        ByteBuffer body = receiving.decode(sender, from, packet);
+        return body != null && inbox.onDatagram(body, sender, receiving.isEncrypted(), receiving.isSenderValidated());
+    }
+
+    void onMemberSeen(Member member) {
+        sessions.onMemberSeen(member);
+        otherSessions.onMemberSeen(member);
+    }
+
+    void onKeyChanged() {
+        sessions.clearKeyIds();
+        otherSessions.clearKeyIds();
+        pool.rotate();
+    }
+
+    void markValidated(Address address) {
+        sessions.markValidated(address);
+        otherSessions.markValidated(address);
+    }
+
+    /** A reply is encrypted if the request was. */
+    private UdpSessions sessionsFor(Address to) {
+        return receiving.isSender(to) ? receiving : sessions;
+    }
+
+    /** Returns how many body bytes the amplification limit allows in a datagram to this address now. */
+    int allowance(Address to) {
+        return sessionsFor(to).allowance(to) - sessionsFor(to).overheadBytes();
+    }
+
+    /** Returns the size of the datagram for a body. */
+    int packetBytes(Address to, int bodyBytes) {
+        return sessionsFor(to).overheadBytes() + bodyBytes;
+    }
+
+    /** Sends a join, which needs a validated address and may be for any process there. */
+    void sendJoin(Address to, ByteBuffer body) {
+        sessionsFor(to).send(to, body, true);
+    }
+
+    void send(Address to, Carrier carrier, ByteBuffer body) {
+        Address relay = carrier.relay();
+        if (relay != null) {
+            sendOneHop(relay, new Forward(to, Encoded.copyOf(body).bytes()));
+        } else if (carrier.isUdp()) {
+            sessionsFor(to).send(to, body, false);
+        } else if (carrier.stream() == 0) {
+            pool.send(to, Encoded.copyOf(body), false);
+        } else {
+            Stream stream = streams.get(carrier.stream());
+            if (stream != null && stream.handler instanceof Connection connection)
+                connection.send(Encoded.copyOf(body), false);
+        }
+    }
+
+    /** Sends to or from a relay. The hop is not checked, or one dead peer would start checks in the whole cluster. */
+    void sendOneHop(Address to, TransportMessage message) {
+        send(to, directCarrier.apply(to), message, new Sender(context.self.address()));
+    }
+
+    /** Sends messages in a packet of their own. */
+    void send(Address to, Carrier carrier, TransportMessage... messages) {
+        Fields body = Fields.growingWriter();
+        for (TransportMessage message : messages) {
+            context.count(message.typed());
+            message.typed().visitFields(body);
+        }
+        send(to, carrier, body.asByteBuffer());
+    }
+
+    /** Sends a probe in a datagram of this size. Any packet counts as confirming the minimum size. */
+    void probeUdp(Address to, int token, int packetBytes) {
+        int headerBytes = packetBytes(to, PathProbe.MAX_UNPADDED_BYTES + 1); // padded, its length takes two bytes
+        int paddingBytes = packetBytes > TransportSettings.MIN_PACKET_BYTES ? packetBytes - headerBytes : 0;
+        send(to, Carrier.UDP, new PathProbe(token, packetBytes, paddingBytes));
+    }
+}

@@ -1,0 +1,53 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.transport.engine.TransportMessage.Segment;
+import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The receiving end of a reliable channel: puts segments in order and splits their bytes into frames. */
+final class ChannelReceiver {
+    private final int id;
+    private final FrameDecoder frames = new FrameDecoder(FrameDecoder.MAX_PACKET_BYTES);
+    private final Map<Long, byte[]> early = new HashMap<>(); // by sequence; never iterated
+    private int earlyBytes;
+    private long next;
+    private long selective;
+    private long activeNanos;
+
+    ChannelReceiver(int id) {
+        this.id = id;
+    }
+
+    long activeNanos() {
+        return activeNanos;
+    }
+
+    int bufferedBytes() {
+        return frames.bufferedBytes() + earlyBytes;
+    }
+
+    /** Takes a segment, unless it is a duplicate or beyond the window, and returns the ack. */
+    SegmentAck add(Segment segment, long nowNanos) {
+        activeNanos = nowNanos;
+        long offset = segment.sequence() - next;
+        if (offset >= 0 && offset < ChannelSender.WINDOW && (selective >>> offset & 1) == 0) {
+            early.put(segment.sequence(), segment.bytes());
+            earlyBytes += segment.bytes().length;
+            selective |= 1L << offset;
+        }
+        for (byte[] bytes; (bytes = early.remove(next)) != null; next++, selective >>>= 1) {
+            earlyBytes -= bytes.length;
+            frames.add(ByteBuffer.wrap(bytes));
+        }
+        return new SegmentAck(id, next, selective);
+    }
+
+    /** See {@link FrameDecoder#next}. */
+    @Nullable
+    ByteBuffer nextFrame() {
+        return frames.next();
+    }
+}

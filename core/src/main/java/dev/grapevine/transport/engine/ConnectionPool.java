@@ -1,0 +1,152 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.wire.Encodable;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps at most one connection per peer to send on, opened on demand by either side and closed when idle. If too many
+ * are open, the least recently used idle one makes room, or the new one waits.
+ */
+final class ConnectionPool {
+    static final int MAX_OPENED = 48;
+
+    private static final int MAX_WAITING = 1024;
+    private static final int MAX_RECENT_FAILURES = 256;
+
+    /** Receives what the pool learns about peers. */
+    interface Listener {
+        /** Handles a packet body. Returns false if it is malformed. */
+        boolean onPacket(Connection connection, Stream stream, ByteBuffer body);
+
+        /** A connection that this node opened has reached the peer, or one could not be opened or has stalled. */
+        void onTcpResult(Address peer, boolean works);
+
+        /** Returns whether to give up a connection that has made no progress since then. */
+        boolean givesUp(Address peer, long stalledSinceNanos);
+
+        /** Reliable messages that were written may not have arrived. */
+        void onLost(Address peer);
+
+        /** Reliable messages were never written, because the connection could not be opened. */
+        void onUnsent(Address peer, List<Encodable> messages);
+    }
+
+    private final TransportContext context;
+    private final Streams streams;
+    private final Listener listener;
+    private final Map<Address, Connection> byPeer = new LinkedHashMap<>();
+    private final Set<Connection> opened = new LinkedHashSet<>();
+    private final Set<Connection> accepted = new LinkedHashSet<>();
+    private final LinkedHashMap<Address, Connection> waiting = new LinkedHashMap<>();
+    private final LinkedHashMap<Address, Long> failedNanos = new LinkedHashMap<>();
+
+    ConnectionPool(TransportContext context, Streams streams, Listener listener) {
+        this.context = context;
+        this.streams = streams;
+        this.listener = listener;
+    }
+
+    /** Returns the connection to send on; null if a new one is needed. */
+    @Nullable
+    Connection find(Address peer) {
+        Connection connection = byPeer.get(peer);
+        if (connection == null || !connection.mayBeClosedByPeer()) return connection;
+        byPeer.remove(peer);
+        return null;
+    }
+
+    /** Sends messages as one packet. Returns false if there is no room for them. */
+    boolean send(Address peer, Encodable messages, boolean isReliable) {
+        Connection connection = find(peer);
+        if (connection == null) {
+            Long failed = failedNanos.get(peer);
+            boolean backsOff = !isReliable && failed != null && context.nowNanos - failed < context.timeoutNanos;
+            if (backsOff || waiting.size() >= MAX_WAITING) return false;
+            connection = new Connection(context, streams, this, peer);
+            byPeer.put(peer, connection);
+            waiting.put(peer, connection);
+        }
+        return connection.send(messages, isReliable);
+    }
+
+    /** Opens the waiting connections for which there is room. */
+    void openWaiting() {
+        while (!waiting.isEmpty() && (opened.size() < MAX_OPENED || closeIdlest(opened))) {
+            Map.Entry<Address, Connection> next = waiting.pollFirstEntry();
+            opened.add(next.getValue());
+            next.getValue().open(next.getKey());
+        }
+    }
+
+    private static boolean closeIdlest(Set<Connection> connections) {
+        Connection idlest = null;
+        for (Connection connection : connections)
+            if (connection.isIdle() && (idlest == null || connection.activeNanos() < idlest.activeNanos()))
+                idlest = connection;
+        if (idlest != null) idlest.close();
+        return idlest != null;
+    }
+
+    void onAccepted(long id, Address from) {
+        if (streams.acceptedCount() >= Streams.MAX_ACCEPTED * 3 / 4) closeIdlest(accepted);
+        streams.onAccepted(id, from, new Connection(context, streams, this, null));
+    }
+
+    /** Stops sending on the connection to a process that has ended, unless that is still being opened. */
+    void onPeerEnded(Address peer) {
+        failedNanos.remove(peer);
+        Connection connection = byPeer.get(peer);
+        // One that is delivering right now is the new process's.
+        if (connection != null && connection.isReady() && connection.activeNanos() < context.nowNanos)
+            connection.close();
+    }
+
+    /** Uses new connections from now on, because each keeps the key that it started with. The old ones idle out. */
+    void rotate() {
+        byPeer.values().removeIf(Connection::isReady);
+    }
+
+    /** Offers a connection on which a peer has sent something for the way back. */
+    void adopt(Address peer, Connection connection) {
+        Connection current = find(peer);
+        if (current == null) byPeer.put(peer, connection);
+    }
+
+    // ---- called by connections
+
+    boolean onPacket(Connection connection, Stream stream, ByteBuffer body) {
+        if (stream.isAccepted()) accepted.add(connection);
+        return listener.onPacket(connection, stream, body);
+    }
+
+    void onOpened(Address peer) {
+        failedNanos.remove(peer);
+        listener.onTcpResult(peer, true);
+    }
+
+    boolean givesUp(Address peer, long stalledSinceNanos) {
+        return listener.givesUp(peer, stalledSinceNanos);
+    }
+
+    void onClosed(Connection connection, boolean hasFailed, boolean hasLost, List<Encodable> unsent) {
+        opened.remove(connection);
+        accepted.remove(connection);
+        Address peer = connection.peer();
+        if (peer == null) return;
+        byPeer.remove(peer, connection);
+        if (hasFailed) {
+            failedNanos.putLast(peer, context.nowNanos);
+            if (failedNanos.size() > MAX_RECENT_FAILURES) failedNanos.pollFirstEntry();
+            listener.onTcpResult(peer, false);
+        }
+        if (hasLost) listener.onLost(peer);
+        if (!unsent.isEmpty()) listener.onUnsent(peer, unsent);
+    }
+}

@@ -1,0 +1,116 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Timers;
+import dev.grapevine.membership.Member;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.Reachability;
+import dev.grapevine.transport.engine.TransportMessage.PathAck;
+import java.util.HashMap;
+import java.util.Map;
+import static dev.grapevine.transport.TransportSettings.MIN_PACKET_BYTES;
+
+/** Runs {@link CheckPath} commands. They test every carrier afresh and change nothing about the paths in use. */
+final class Diagnoses {
+    private static final int MAX_RUNNING = 64;
+    private static final int ROUNDS = 6;
+
+    private static final class Diagnosis {
+        final long command;
+        final Address peer;
+        final int token;
+        int round;
+        int ackedBytes;
+        Reachability tcp = Reachability.UNKNOWN;
+
+        Diagnosis(long command, Address peer, int token) {
+            this.command = command;
+            this.peer = peer;
+            this.token = token;
+        }
+    }
+
+    private final TransportContext context;
+    private final Carriers carriers;
+    private final Streams streams;
+    private final Map<Integer, Diagnosis> running = new HashMap<>(); // by token; never iterated
+    private final Timers<Diagnosis> timers = new Timers<>();
+
+    Diagnoses(TransportContext context, Carriers carriers, Streams streams) {
+        this.context = context;
+        this.carriers = carriers;
+        this.streams = streams;
+    }
+
+    void start(long command, Address peer) {
+        if (running.size() >= MAX_RUNNING)
+            throw new IllegalStateException("too many path checks at once: the limit is " + MAX_RUNNING);
+        Diagnosis diagnosis = new Diagnosis(command, peer, context.newToken());
+        running.put(diagnosis.token, diagnosis);
+        TcpProbe.start(context, streams, peer, works -> {
+            diagnosis.tcp = works ? Reachability.WORKS : Reachability.BLOCKED;
+            completeIfDone(diagnosis);
+        });
+        if (context.usesUdp()) nextRound(diagnosis);
+    }
+
+    private void nextRound(Diagnosis diagnosis) {
+        if (++diagnosis.round > ROUNDS) {
+            completeIfDone(diagnosis);
+            return;
+        }
+        timers.set(diagnosis, context.nowNanos + context.timeoutNanos);
+        if (diagnosis.ackedBytes == 0) {
+            carriers.probeUdp(diagnosis.peer, diagnosis.token, MIN_PACKET_BYTES);
+            return;
+        }
+        int maxBytes = context.settings.maxPacketBytes();
+        carriers.probeUdp(diagnosis.peer, diagnosis.token, maxBytes);
+        for (int bytes : PathCheck.sizesBetween(diagnosis.ackedBytes, maxBytes))
+            carriers.probeUdp(diagnosis.peer, diagnosis.token, bytes);
+    }
+
+    void onAck(PathAck ack, Carrier via) {
+        Diagnosis diagnosis = running.get(ack.token());
+        if (diagnosis == null || !via.isUdp()) return;
+        int maxBytes = context.settings.maxPacketBytes();
+        boolean isFirst = diagnosis.ackedBytes == 0;
+        diagnosis.ackedBytes = Math.max(diagnosis.ackedBytes, Math.clamp(ack.packetBytes(), MIN_PACKET_BYTES, maxBytes));
+        if (isFirst && diagnosis.ackedBytes < maxBytes) {
+            // Larger sizes go only to an address that has answered, and get rounds of their own.
+            diagnosis.round = ROUNDS / 2;
+            timers.set(diagnosis, context.nowNanos + context.timeoutNanos);
+            carriers.probeUdp(diagnosis.peer, diagnosis.token, maxBytes);
+        }
+        completeIfDone(diagnosis);
+    }
+
+    private void completeIfDone(Diagnosis diagnosis) {
+        boolean isFullSize = diagnosis.ackedBytes == context.settings.maxPacketBytes();
+        boolean isUdpDone = !context.usesUdp() || isFullSize || diagnosis.round > ROUNDS;
+        if (!isUdpDone || diagnosis.tcp == Reachability.UNKNOWN || running.remove(diagnosis.token) == null) return;
+        timers.cancel(diagnosis);
+        boolean isAcked = diagnosis.ackedBytes > 0;
+        Reachability udp = isAcked ? Reachability.WORKS : context.usesUdp() ? Reachability.BLOCKED : Reachability.UNKNOWN;
+        Member member = context.host.memberAt(diagnosis.peer);
+        context.effects.add(new Effect.Complete(
+                diagnosis.command,
+                new PathStatus(
+                        member == null ? "" : member.name(),
+                        diagnosis.peer,
+                        udp,
+                        diagnosis.tcp,
+                        diagnosis.ackedBytes,
+                        isAcked && !isFullSize,
+                        null)));
+    }
+
+    long nextDeadlineNanos() {
+        return timers.nextDeadlineNanos();
+    }
+
+    void tick() {
+        for (Diagnosis due; (due = timers.pollDue(context.nowNanos)) != null; ) nextRound(due);
+    }
+}

@@ -1,0 +1,68 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.CloseReason;
+import java.nio.ByteBuffer;
+
+/** A connection of its own for one request and its reply. How it fails is evidence about the peer. */
+final class Exchange implements Stream.Handler {
+    private static final long TIMEOUT_NANOS = 15_000_000_000L; // since the last bytes
+
+    private final TransportContext context;
+    private final Streams streams;
+    private final Inbox inbox;
+    private final int id;
+    private final TypedMessage request;
+    private long activeNanos;
+    private boolean hasReply;
+
+    /** @param id passed to the host; if it is negative, the host is told nothing and more replies may follow */
+    Exchange(TransportContext context, Streams streams, Inbox inbox, int id, TypedMessage request) {
+        this.context = context;
+        this.streams = streams;
+        this.inbox = inbox;
+        this.id = id;
+        this.request = request;
+    }
+
+    void open(Address to, int receiverTag, long connectTimeoutNanos) {
+        activeNanos = context.nowNanos;
+        streams.setDeadline(streams.open(to, receiverTag, connectTimeoutNanos, this), activeNanos + TIMEOUT_NANOS);
+    }
+
+    @Override
+    public void onConnected(Stream stream) {
+        if (id >= 0) context.host.onExchangeAccepted(stream.remote, id);
+    }
+
+    @Override
+    public void onReady(Stream stream) {
+        context.count(request);
+        streams.write(stream); // an empty first packet authenticates the sender cheaply
+        streams.write(stream, request);
+    }
+
+    @Override
+    public boolean onPacket(Stream stream, ByteBuffer body) {
+        if (!inbox.onExchange(body, stream)) return false;
+        hasReply = true;
+        return true;
+    }
+
+    @Override
+    public void onBytes(Stream stream) {
+        activeNanos = context.nowNanos;
+        if (hasReply && id >= 0) streams.finish(stream.id);
+    }
+
+    @Override
+    public void onDeadline(Stream stream) {
+        if (context.nowNanos - activeNanos >= TIMEOUT_NANOS) streams.finish(stream.id);
+        else streams.setDeadline(stream, activeNanos + TIMEOUT_NANOS);
+    }
+
+    @Override
+    public void onClosed(Stream stream, CloseReason reason) {
+        if (id >= 0 && !hasReply) context.host.onExchangeFailed(stream.remote, id, reason);
+    }
+}

@@ -1,0 +1,147 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.transport.engine.TransportMessage.Forwarded;
+import dev.grapevine.transport.engine.TransportMessage.Sender;
+import dev.grapevine.transport.engine.TransportMessage.StreamAck;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes packet bodies, finds out who sent them, and passes their messages on. A body is fully decoded before any of its
+ * messages is handled, so a malformed one is only counted and changes nothing.
+ */
+final class Inbox {
+    private static final int MAX_MESSAGES_PER_PACKET = 4096;
+
+    /** How a body arrived. */
+    record Arrival(Source source, Carrier carrier, boolean isEncrypted) {}
+
+    private final TransportContext context;
+    private final BiConsumer<TransportMessage, Arrival> transport;
+    private @Nullable Arrival latest; // in the current input
+    private long goodPackets;
+
+    /** @param transport handles the transport's own messages */
+    Inbox(TransportContext context, BiConsumer<TransportMessage, Arrival> transport) {
+        this.context = context;
+        this.transport = transport;
+    }
+
+    void begin() {
+        latest = null;
+    }
+
+    long goodPackets() {
+        return goodPackets;
+    }
+
+    /** Returns the carrier on which this address has sent the packet being handled; null if it has not. */
+    @Nullable
+    Carrier replyCarrier(Address to) {
+        return latest != null && latest.source.replyTo().equals(to) ? latest.carrier : null;
+    }
+
+    boolean onDatagram(ByteBuffer body, Address from, boolean isEncrypted, boolean isValidated) {
+        List<TypedMessage> messages = decode(body, from);
+        if (messages == null) return false;
+        Address claimed = claimedSender(messages);
+        Address sender = claimed != null && (claimed.equals(from) || believes(claimed, isEncrypted)) ? claimed : from;
+        dispatch(messages, new Arrival(new Source(sender, from, 0, false, isValidated), Carrier.UDP, isEncrypted));
+        return true;
+    }
+
+    boolean onExchange(ByteBuffer body, Stream stream) {
+        List<TypedMessage> messages = decode(body, stream.remote);
+        if (messages != null) dispatch(messages, onStream(stream, stream.remote, stream.id));
+        return messages != null;
+    }
+
+    /** Handles a packet of a pooled or accepted connection. */
+    boolean onConnection(ByteBuffer body, Stream stream, Connection connection, ConnectionPool pool) {
+        List<TypedMessage> messages = decode(body, stream.remote);
+        if (messages == null) return false;
+        Address claimed = claimedSender(messages);
+        if (claimed != null) connection.onSender(claimed);
+        if (!messages.isEmpty() && messages.getFirst().message() instanceof StreamAck(long bytes)) {
+            connection.onAck(bytes);
+            if (messages.size() == 1) return true;
+        }
+        connection.onData();
+        Address peer = connection.peer();
+        if (peer != null) pool.adopt(peer, connection);
+        dispatch(messages, peer == null ? onStream(stream, stream.remote, stream.id) : onStream(stream, peer, 0));
+        return true;
+    }
+
+    private static Arrival onStream(Stream stream, Address sender, long exchange) {
+        return new Arrival(
+                new Source(sender, sender, exchange, true, true),
+                Carrier.onStream(stream.id),
+                stream.session.isEncrypted());
+    }
+
+    /** Handles a body that a relay has forwarded. */
+    void onForwarded(Forwarded forwarded, Arrival outer) {
+        Address origin = forwarded.origin();
+        if (outer.carrier.isRelay() || !believes(origin, outer.isEncrypted)) return;
+        List<TypedMessage> messages = decode(ByteBuffer.wrap(forwarded.body()), origin);
+        if (messages == null) return;
+        Source source = new Source(origin, origin, 0, outer.source.isTcp(), outer.source.isValidated());
+        dispatch(messages, new Arrival(source, Carrier.via(outer.source.sender()), outer.isEncrypted));
+    }
+
+    /** Handles a body that a reliable channel has put together. */
+    void onReassembled(ByteBuffer body, Arrival lastSegment) {
+        List<TypedMessage> messages = decode(body, lastSegment.source.sender());
+        if (messages == null) return;
+        messages.removeIf(typed -> typed.type() == TransportMessage.TYPE);
+        dispatch(messages, lastSegment);
+    }
+
+    /** Without encryption anyone may claim an address, and replies must not be directed at a third party. */
+    boolean believes(Address claimed, boolean isEncrypted) {
+        return isEncrypted || context.host.memberAt(claimed) != null;
+    }
+
+    private static @Nullable Address claimedSender(List<TypedMessage> messages) {
+        for (int i = messages.size() - 1; i >= 0; i--)
+            if (messages.get(i).message() instanceof Sender(Address address)) return address;
+        return null;
+    }
+
+    private @Nullable List<TypedMessage> decode(ByteBuffer body, Address from) {
+        List<TypedMessage> messages = new ArrayList<>(4);
+        try {
+            TypedMessage.forEach(body, (fields, type) -> {
+                Encodable message = type == TransportMessage.TYPE
+                        ? TransportMessage.decode(fields)
+                        : context.host.decode(type, fields);
+                if (message == null) return; // unknown type from a newer version
+                if (messages.size() >= MAX_MESSAGES_PER_PACKET)
+                    throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
+                messages.add(new TypedMessage(type, message));
+            });
+        } catch (MalformedPacketException e) {
+            context.onBadPacket(e.reason(), from);
+            return null;
+        }
+        goodPackets++;
+        return messages;
+    }
+
+    private void dispatch(List<TypedMessage> messages, Arrival arrival) {
+        latest = arrival;
+        // The transport's come first, since they may change the path that replies take.
+        for (int i = 0; i < messages.size(); i++)
+            if (messages.get(i).message() instanceof TransportMessage message) transport.accept(message, arrival);
+        for (int i = 0; i < messages.size(); i++)
+            if (messages.get(i).type() != TransportMessage.TYPE) context.host.onMessage(messages.get(i), arrival.source);
+    }
+}

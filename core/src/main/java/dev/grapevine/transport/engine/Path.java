@@ -1,0 +1,83 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.transport.PathStatus;
+import org.jspecify.annotations.Nullable;
+
+/** What this node knows about the way to one member. {@link Paths} has the rules. */
+final class Path {
+    static final long NEVER = Long.MIN_VALUE / 2;
+
+    final Address peer;
+    final int token;
+
+    /** The carrier of small messages. */
+    Carrier carrier;
+
+    /** When a probe on that carrier was last acked, and the packet size that it confirmed. */
+    long confirmedNanos = NEVER;
+
+    int confirmedBytes;
+    long usedNanos;
+
+    /** The check in progress. */
+    @Nullable
+    PathCheck check;
+
+    /** Consecutive checks in which no carrier answered, and when the next may start. */
+    int failedChecks;
+
+    long nextCheckNanos = NEVER;
+
+    /** The largest UDP payload to send. */
+    int packetBytes;
+
+    int fullPackets;
+
+    /** Consecutive searches in which some size did not pass, and when the next may start. */
+    int failedSearches;
+
+    long nextSearchNanos = NEVER;
+
+    /** When a TCP connection last failed; {@link #NEVER} if one has worked since. */
+    long tcpFailedNanos = NEVER;
+
+    boolean isProbingTcp;
+
+    /** Re-tests since the path became worse, when the last began, and when the next is due. */
+    int retests;
+
+    long retestedNanos = NEVER;
+    long nextRetestNanos = NEVER;
+
+    /** Re-tests in which the peer answered, but not on the preferred carrier, and not over TCP. */
+    int preferredFailures;
+
+    int tcpFailures;
+
+    /** The degraded status that was last published. */
+    @Nullable
+    PathStatus reported;
+
+    Path(Address peer, int token, Carrier carrier, int packetBytes) {
+        this.peer = peer;
+        this.token = token;
+        this.carrier = carrier;
+        this.packetBytes = packetBytes;
+    }
+
+    boolean hasTcpFailed() {
+        return tcpFailedNanos != NEVER;
+    }
+
+    /** Forgets the failures, because they may have been those of a process that has ended. */
+    void resetFailures() {
+        tcpFailedNanos = NEVER;
+        nextCheckNanos = NEVER;
+        nextRetestNanos = NEVER;
+        failedChecks = 0;
+        retests = 0;
+        preferredFailures = 0;
+        tcpFailures = 0;
+    }
+}

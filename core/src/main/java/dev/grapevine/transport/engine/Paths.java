@@ -1,0 +1,391 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Timers;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.engine.TransportMessage.PathAck;
+import dev.grapevine.transport.engine.TransportMessage.PathProbe;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import static dev.grapevine.transport.TransportSettings.MIN_PACKET_BYTES;
+
+/**
+ * Finds and remembers the carrier and packet size for each member in use ({@code docs/protocols/transport.md}).
+ *
+ * <p>A packet on a path that was not confirmed recently, or not for its size, carries a probe. Without an ack the
+ * <em>check</em> tries smaller sizes, TCP and relays, and sends the packet again on what answers. A path that is worse
+ * than it could be is <em>re-tested</em> with backoff. Both happen only on use, so idle paths cost nothing.
+ */
+final class Paths {
+    private static final int CONFIRMATION_TIMEOUTS = 8; // how long an ack is evidence
+    private static final int TCP_ROUND = 2;
+    private static final int RELAY_ROUND = 3;
+    private static final int LAST_ROUND = 5;
+    private static final int RELAYS_PER_ROUND = 3;
+    private static final int SEARCH_ROUNDS = 2;
+    private static final int MAX_ESCALATED = 16; // an overloaded node must not answer loss with connections
+    private static final int FULL_PACKETS_BEFORE_SEARCH = 4;
+    private static final int PEERS_BEFORE_ASSUMING_TCP = 2;
+    private static final int MAX_RETEST_DOUBLINGS = 5;
+    private static final int MAX_LIVE_CHECK_DOUBLINGS = 2;
+    private static final int MAX_FAILED_CHECK_DOUBLINGS = 7;
+    private static final long SEARCH_INTERVAL_NANOS = 600_000_000_000L; // RFC 8899, PMTU_RAISE_TIMER
+    private static final long SWEEP_INTERVAL_NANOS = 60_000_000_000L;
+
+    private record Timer(Path path, boolean isRetest) {}
+
+    private final TransportContext context;
+    private final Carriers carriers;
+    private final Streams streams;
+    private final BiConsumer<Address, byte[]> resend;
+    private final PathReporter reporter;
+    private final Carrier preferred;
+    private final Map<Address, Path> paths = new LinkedHashMap<>();
+    private final Map<Integer, Path> byToken = new HashMap<>(); // never iterated
+    private final Timers<Timer> timers = new Timers<>();
+    private long sweepNanos = Long.MAX_VALUE;
+    private int escalated;
+    private int tcpOnlyPeers; // found since UDP last worked to anybody
+
+    /** @param resend sends the messages of a packet again */
+    Paths(TransportContext context, Carriers carriers, Streams streams, BiConsumer<Address, byte[]> resend) {
+        this.context = context;
+        this.carriers = carriers;
+        this.streams = streams;
+        this.resend = resend;
+        preferred = context.usesUdp() ? Carrier.UDP : Carrier.TCP;
+        reporter = new PathReporter(context, preferred);
+    }
+
+    // ---- sending
+
+    Carrier carrier(Address to, boolean mayRelay) {
+        Path path = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? open(to) : paths.get(to);
+        return path == null || path.carrier.isRelay() && !mayRelay ? preferred : path.carrier;
+    }
+
+    /** Returns the largest UDP payload for this address. */
+    int packetBytes(Address to) {
+        Path path = paths.get(to);
+        return path == null ? context.basePacketBytes() : path.packetBytes;
+    }
+
+    boolean hasTcpFailed(Address to) {
+        Path path = paths.get(to);
+        return path != null && path.hasTcpFailed();
+    }
+
+    /** Returns the path to a member, which is created if necessary; null if no member has this address. */
+    private @Nullable Path open(Address peer) {
+        Path path = paths.get(peer);
+        if (path != null || context.host.memberAt(peer) == null) return path;
+        Carrier carrier = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? Carrier.TCP : preferred;
+        int token;
+        do token = context.newToken();
+        while (byToken.containsKey(token));
+        path = new Path(peer, token, carrier, context.basePacketBytes());
+        path.usedNanos = context.nowNanos;
+        paths.put(peer, path);
+        byToken.put(token, path);
+        sweepNanos = Math.min(sweepNanos, context.nowNanos + SWEEP_INTERVAL_NANOS);
+        return path;
+    }
+
+    /** Notes a packet of best-effort messages. Returns the probe that it must carry, if any. */
+    @Nullable
+    PathProbe beforeSend(Address to, ByteBuffer messages, int packetBytes) {
+        Path path = open(to);
+        if (path == null) return null;
+        path.usedNanos = context.nowNanos;
+        int bytes = path.carrier.isUdp() ? Math.max(MIN_PACKET_BYTES, packetBytes) : MIN_PACKET_BYTES;
+        PathCheck check = path.check;
+        boolean needsProbe = check == null
+                ? context.nowNanos >= path.nextCheckNanos && !(isConfirmed(path) && bytes <= path.confirmedBytes)
+                : bytes > check.packetBytes;
+        if (needsProbe) check = startCheck(path, bytes);
+        if (check != null) check.retain(messages);
+        return needsProbe ? new PathProbe(path.token, bytes, 0) : null;
+    }
+
+    void afterSend(Address to) {
+        Path path = paths.get(to);
+        if (path != null && isWorse(path) && context.nowNanos >= path.nextRetestNanos) retest(path);
+    }
+
+    /** Searches for a larger packet size once there is traffic that would use it. */
+    void onFullPacket(Address to, boolean wasTooSmall) {
+        Path path = open(to);
+        if (path == null || !path.carrier.isUdp() || path.packetBytes >= context.settings.maxPacketBytes()) return;
+        path.usedNanos = context.nowNanos;
+        if ((wasTooSmall || ++path.fullPackets >= FULL_PACKETS_BEFORE_SEARCH)
+                && context.nowNanos >= Math.max(path.nextSearchNanos, path.nextCheckNanos)) search(path);
+    }
+
+    private void search(Path path) {
+        int maxBytes = context.settings.maxPacketBytes();
+        path.fullPackets = 0;
+        if (path.check != null && path.check.packetBytes >= maxBytes) return;
+        startCheck(path, maxBytes);
+        carriers.probeUdp(path.peer, path.token, maxBytes);
+    }
+
+    private boolean isConfirmed(Path path) {
+        return context.nowNanos - path.confirmedNanos <= CONFIRMATION_TIMEOUTS * context.timeoutNanos;
+    }
+
+    private boolean isWorse(Path path) {
+        return !path.carrier.equals(preferred) || path.hasTcpFailed();
+    }
+
+    // ---- checks
+
+    /** Checks a path now, because something suggests that it is broken. */
+    void verify(Address peer) {
+        Path path = open(peer);
+        if (path == null || path.check != null) return;
+        startCheck(path, MIN_PACKET_BYTES);
+        probe(path, path.carrier);
+    }
+
+    private PathCheck startCheck(Path path, int packetBytes) {
+        PathCheck check = path.check;
+        if (check == null) {
+            path.check = check = new PathCheck(packetBytes);
+            timers.set(new Timer(path, false), context.nowNanos + context.timeoutNanos);
+        }
+        check.packetBytes = Math.max(check.packetBytes, packetBytes);
+        return check;
+    }
+
+    private void probe(Path path, Carrier carrier) {
+        carriers.send(path.peer, carrier, new PathProbe(path.token, MIN_PACKET_BYTES, 0));
+    }
+
+    private void nextRound(Path path, PathCheck check) {
+        check.round++;
+        if (check.searches >= SEARCH_ROUNDS) {
+            endSearch(path, check);
+        } else if (check.round > LAST_ROUND) {
+            endCheck(path, check, false);
+            if (check.ackedBytes == 0) onUnreachable(path);
+        } else {
+            timers.set(new Timer(path, false), context.nowNanos + context.timeoutNanos);
+            if (path.carrier.isUdp() && check.packetBytes > MIN_PACKET_BYTES)
+                carriers.probeUdp(path.peer, path.token, check.packetBytes);
+            if (check.ackedBytes == 0) probeCarriers(path, check);
+            else if (check.round >= TCP_ROUND) probeSmallerSizes(path, check);
+        }
+    }
+
+    private void probeCarriers(Path path, PathCheck check) {
+        probe(path, path.carrier);
+        if (!path.carrier.equals(preferred)) probe(path, preferred);
+        if (check.round >= TCP_ROUND && !check.isEscalated && escalated < MAX_ESCALATED) {
+            check.isEscalated = true;
+            escalated++;
+        }
+        if (!check.isEscalated) return;
+        if (!path.carrier.isTcp() && !preferred.isTcp() && check.round % TCP_ROUND == 0) probe(path, Carrier.TCP);
+        if (check.round < RELAY_ROUND && !path.carrier.isRelay() || !context.isLiveMember(path.peer)) return;
+        int asked = 0;
+        for (Address relay : context.host.sampleRelays(RELAYS_PER_ROUND + 1))
+            if (!relay.equals(path.peer) && asked++ < RELAYS_PER_ROUND) probe(path, Carrier.via(relay));
+    }
+
+    private void probeSmallerSizes(Path path, PathCheck check) {
+        check.searches++;
+        for (int bytes : PathCheck.sizesBetween(check.ackedBytes, check.packetBytes))
+            carriers.probeUdp(path.peer, path.token, bytes);
+    }
+
+    private void endSearch(Path path, PathCheck check) {
+        boolean shrinks = check.ackedBytes < path.packetBytes;
+        path.packetBytes = check.ackedBytes;
+        long backoff = context.backoffNanos(2 * Math.min(path.failedSearches++, 8));
+        path.nextSearchNanos = context.nowNanos + Math.min(backoff, SEARCH_INTERVAL_NANOS);
+        endCheck(path, check, shrinks);
+        if (!reporter.isSettled(path)) search(path); // it may have been loss
+        reporter.update(path);
+    }
+
+    private void endCheck(Path path, PathCheck check, boolean resends) {
+        path.check = null;
+        timers.cancel(new Timer(path, false));
+        if (check.isEscalated) escalated--;
+        if (resends) for (byte[] messages : check.retained()) resend.accept(path.peer, messages);
+    }
+
+    private void onUnreachable(Path path) {
+        int maxDoublings = context.isLiveMember(path.peer) ? MAX_LIVE_CHECK_DOUBLINGS : MAX_FAILED_CHECK_DOUBLINGS;
+        path.nextCheckNanos = context.nowNanos + context.backoffNanos(Math.min(path.failedChecks++, maxDoublings));
+        timers.cancel(new Timer(path, true));
+    }
+
+    // ---- evidence
+
+    /** Handles an ack. Returns false if it is for no path. */
+    boolean onAck(PathAck ack, Carrier via) {
+        Path path = byToken.get(ack.token());
+        if (path != null) onRoundTrip(path, via.anyStream(), ack.packetBytes());
+        return path != null;
+    }
+
+    /** Notes that a member has answered over UDP. */
+    void onUdpRoundTrip(Address peer) {
+        tcpOnlyPeers = 0;
+        Path path = paths.get(peer);
+        if (path != null && !path.carrier.isUdp()) onRoundTrip(path, Carrier.UDP, MIN_PACKET_BYTES);
+    }
+
+    private void onRoundTrip(Path path, Carrier via, int packetBytes) {
+        PathCheck check = path.check;
+        boolean changes = !via.equals(path.carrier);
+        boolean needsOther = check != null && check.isEscalated && check.ackedBytes == 0;
+        if (changes && !via.isBetterThan(path.carrier) && !needsOther) return;
+        if (via.isUdp()) tcpOnlyPeers = 0;
+        else if (path.carrier.isUdp() && via.isTcp()) tcpOnlyPeers++;
+        if (changes) switchTo(path, via);
+        path.confirmedNanos = context.nowNanos;
+        path.confirmedBytes = MIN_PACKET_BYTES;
+        path.failedChecks = 0;
+        path.nextCheckNanos = Path.NEVER;
+        if (via.isUdp()) onUdpPassed(path, Math.clamp(packetBytes, MIN_PACKET_BYTES, context.settings.maxPacketBytes()));
+        if (check != null && (!via.isUdp() || check.ackedBytes >= check.packetBytes))
+            endCheck(path, check, changes && check.round > 0);
+        if (!reporter.isSettled(path) && isWorse(path) && !timers.isSet(new Timer(path, true)))
+            timers.set(new Timer(path, true), Math.max(context.nowNanos, path.nextRetestNanos));
+        reporter.update(path);
+    }
+
+    private void onUdpPassed(Path path, int packetBytes) {
+        PathCheck check = path.check;
+        if (check != null) check.ackedBytes = Math.max(check.ackedBytes, packetBytes);
+        path.confirmedBytes = check == null ? packetBytes : check.ackedBytes;
+        path.packetBytes = Math.max(path.packetBytes, packetBytes);
+        if (packetBytes == context.settings.maxPacketBytes()) path.failedSearches = 0;
+    }
+
+    private void switchTo(Path path, Carrier carrier) {
+        if (carrier.equals(preferred)) path.preferredFailures = 0;
+        else if (path.carrier.isBetterThan(carrier)) restartRetests(path);
+        path.carrier = carrier;
+        path.confirmedNanos = Path.NEVER;
+    }
+
+    /** Handles a peer's probe. If that has come a worse way, the better one has failed, probably in both directions. */
+    void onProbe(Address peer, Carrier via) {
+        Path path = preferred.isBetterThan(via) ? open(peer) : paths.get(peer);
+        if (path == null) return;
+        path.nextCheckNanos = Path.NEVER;
+        if (path.carrier.isBetterThan(via) && !isConfirmed(path) && path.check == null) switchTo(path, via.anyStream());
+    }
+
+    void onTcpResult(Address peer, boolean works) {
+        Path path = works ? paths.get(peer) : open(peer);
+        if (path == null) return;
+        if (works) path.tcpFailures = 0;
+        else if (!path.hasTcpFailed()) restartRetests(path);
+        path.tcpFailedNanos = works ? Path.NEVER : context.nowNanos;
+        reporter.update(path);
+    }
+
+    /**
+     * Returns whether to give up a stalled connection: if the peer answers another way, so that it is not merely paused,
+     * or if small messages depend on it.
+     */
+    boolean givesUpConnection(Address peer, long stalledSinceNanos) {
+        Path path = open(peer);
+        if (path == null || path.carrier.isTcp()) return true;
+        if (path.confirmedNanos > stalledSinceNanos + 2 * context.timeoutNanos)
+            return context.nowNanos - path.confirmedNanos >= context.timeoutNanos;
+        if (context.nowNanos >= path.nextCheckNanos) verify(peer);
+        return false;
+    }
+
+    // ---- re-tests
+
+    private void restartRetests(Path path) {
+        path.retests = 0;
+        path.nextRetestNanos = context.nowNanos + context.backoffNanos(0);
+    }
+
+    private void retest(Path path) {
+        timers.cancel(new Timer(path, true));
+        // A failure counts only if the peer answered meanwhile. Otherwise it may have been down or partitioned.
+        if (path.retests > 0 && path.confirmedNanos >= path.retestedNanos) {
+            if (!path.carrier.equals(preferred)) path.preferredFailures++;
+            if (path.tcpFailedNanos >= path.retestedNanos) path.tcpFailures++;
+            reporter.update(path);
+        }
+        path.retestedNanos = context.nowNanos;
+        path.nextRetestNanos = context.nowNanos + context.backoffNanos(Math.min(++path.retests, MAX_RETEST_DOUBLINGS));
+        if (!path.carrier.equals(preferred)) probe(path, preferred);
+        if (!context.isLiveMember(path.peer)) return;
+        if (path.hasTcpFailed() && !path.isProbingTcp) probeTcp(path);
+        else if (path.carrier.isRelay() && !path.hasTcpFailed() && preferred.isUdp()) probe(path, Carrier.TCP);
+        if (context.nowNanos >= path.nextCheckNanos) verify(path.peer);
+    }
+
+    private void probeTcp(Path path) {
+        path.isProbingTcp = true;
+        TcpProbe.start(context, streams, path.peer, works -> {
+            path.isProbingTcp = false;
+            if (!paths.containsKey(path.peer)) return;
+            onTcpResult(path.peer, works);
+            if (works && path.carrier.isRelay()) probe(path, Carrier.TCP);
+        });
+    }
+
+    // ---- members and time
+
+    /** Handles a member that has appeared at this address, failed, or returned. */
+    void onMemberChanged(Address peer) {
+        Path path = paths.get(peer);
+        if (path == null) return;
+        path.resetFailures();
+        timers.cancel(new Timer(path, true));
+        if (path.carrier.isRelay()) switchTo(path, preferred);
+        reporter.update(path);
+    }
+
+    void remove(Address peer) {
+        Path path = paths.remove(peer);
+        if (path == null) return;
+        byToken.remove(path.token);
+        if (path.check != null) endCheck(path, path.check, false);
+        timers.cancel(new Timer(path, true));
+        reporter.withdraw(path);
+    }
+
+    List<PathStatus> degraded() {
+        return reporter.degraded();
+    }
+
+    long nextDeadlineNanos() {
+        return Math.min(sweepNanos, timers.nextDeadlineNanos());
+    }
+
+    void tick() {
+        for (Timer due; (due = timers.pollDue(context.nowNanos)) != null; ) {
+            Path path = due.path;
+            if (!due.isRetest && path.check != null) nextRound(path, path.check);
+            else if (due.isRetest && isWorse(path)) retest(path);
+        }
+        if (context.nowNanos >= sweepNanos) sweep();
+    }
+
+    /** Forgets unused paths, unless finding them again would take time. */
+    private void sweep() {
+        for (Path path : List.copyOf(paths.values())) {
+            long idleNanos = path.failedSearches > 0 ? SEARCH_INTERVAL_NANOS : SWEEP_INTERVAL_NANOS;
+            boolean isUnused = context.nowNanos - path.usedNanos >= idleNanos && path.check == null;
+            if (isUnused && !isWorse(path) || context.host.memberAt(path.peer) == null) remove(path.peer);
+        }
+        sweepNanos = paths.isEmpty() ? Long.MAX_VALUE : context.nowNanos + SWEEP_INTERVAL_NANOS;
+    }
+}

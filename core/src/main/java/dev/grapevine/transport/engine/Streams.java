@@ -1,0 +1,222 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Timers;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.ProcessSecret.Purpose;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens, accepts and closes TCP connections, and turns their bytes into packets. An accepted connection is
+ * unauthenticated until its first valid packet; such connections are limited in number, memory and time.
+ */
+final class Streams {
+    static final int MAX_ACCEPTED = 1024;
+
+    private static final int MAX_UNAUTHENTICATED = 256;
+    private static final int MAX_UNAUTHENTICATED_PACKET = 64; // a hello, or a packet with only the sender's address
+    private static final long AUTHENTICATION_TIMEOUT_NANOS = 3_000_000_000L;
+
+    private final TransportContext context;
+    private final Timers<Long> deadlines = new Timers<>();
+    private final Map<Long, Stream> streams = new LinkedHashMap<>();
+    private final Set<Long> unauthenticated = new LinkedHashSet<>(); // oldest first
+    private final List<Stream> finished = new ArrayList<>(); // to close after this input
+    private long lastId;
+    private int accepted;
+
+    Streams(TransportContext context) {
+        this.context = context;
+    }
+
+    Stream open(Address to, int receiverTag, long connectTimeoutNanos, Stream.Handler handler) {
+        Stream stream = new Stream(++lastId, to, handler, new StreamSession(context.envelope));
+        stream.receiverTag = receiverTag;
+        streams.put(stream.id, stream);
+        context.effects.add(new Effect.OpenStream(stream.id, context.socketAddress(to), connectTimeoutNanos));
+        return stream;
+    }
+
+    /** Returns the open stream with this id; null if there is none. */
+    @Nullable
+    Stream get(long id) {
+        Stream stream = streams.get(id);
+        return stream == null || stream.isClosed ? null : stream;
+    }
+
+    int acceptedCount() {
+        return accepted;
+    }
+
+    void onConnected(long id) {
+        Stream stream = get(id);
+        if (stream == null) return;
+        write(stream, stream.session.clientHello(stream.receiverTag));
+        stream.handler.onConnected(stream);
+    }
+
+    void onAccepted(long id, Address from, Stream.Handler handler) {
+        if (accepted >= MAX_ACCEPTED) {
+            context.effects.add(new Effect.CloseStream(id));
+            return;
+        }
+        accepted++;
+        Stream stream = new Stream(id, from, handler, new StreamSession(context.envelope, 0));
+        stream.frames.setMaxBytes(MAX_UNAUTHENTICATED_PACKET);
+        streams.put(id, stream);
+        unauthenticated.add(id);
+        deadlines.set(id, context.nowNanos + Math.max(AUTHENTICATION_TIMEOUT_NANOS, 4 * context.timeoutNanos));
+        if (unauthenticated.size() > MAX_UNAUTHENTICATED)
+            finish(unauthenticated.iterator().next());
+    }
+
+    void onDrained(long id) {
+        Stream stream = get(id);
+        if (stream != null) stream.handler.onDrained(stream);
+    }
+
+    void onBytes(long id, ByteBuffer bytes) {
+        Stream stream = get(id);
+        if (stream == null) return;
+        stream.receivedBytes += bytes.remaining();
+        context.addIncompleteBytes(-stream.frames.bufferedBytes());
+        boolean isValid = receive(stream, bytes);
+        if (!isValid) stream.frames = new FrameDecoder(0);
+        context.addIncompleteBytes(stream.frames.bufferedBytes());
+        if (!isValid) finish(id);
+        else if (!unauthenticated.contains(id)) stream.handler.onBytes(stream);
+    }
+
+    /** Handles received bytes. Returns false if the stream must be closed. */
+    private boolean receive(Stream stream, ByteBuffer bytes) {
+        if (!context.mayBuffer((long) stream.frames.bufferedBytes() + bytes.remaining())) {
+            context.onBadPacket(Reason.TOO_LARGE, stream.remote);
+            return false;
+        }
+        stream.frames.add(bytes);
+        try {
+            for (ByteBuffer packet; (packet = stream.frames.next()) != null; ) {
+                if (stream.session.isReady()) {
+                    if (!onPacket(stream, packet)) return false;
+                } else if (stream.isAccepted()) {
+                    if (!onClientHello(stream, packet)) return false;
+                } else {
+                    stream.session.onServerHello(packet);
+                    stream.handler.onReady(stream);
+                }
+            }
+            return true;
+        } catch (MalformedPacketException e) {
+            context.onBadPacket(e.reason(), stream.remote);
+            // Tell a misconfigured client what this node expects.
+            if (stream.isAccepted() && !stream.session.isReady() && e.reason() != Reason.TOO_LARGE)
+                write(stream, stream.session.serverHello());
+            return false;
+        }
+    }
+
+    private boolean onClientHello(Stream stream, ByteBuffer hello) {
+        Envelope envelope = context.envelopeFor(hello);
+        stream.session = new StreamSession(
+                envelope, envelope.secret().derive(Purpose.HELLO, stream.id, context.nowNanos, 0));
+        int receiverTag = stream.session.onClientHello(hello);
+        if (receiverTag != 0 && receiverTag != context.self.nameTag()) return false; // for a process that had this address
+        write(stream, stream.session.serverHello());
+        return true;
+    }
+
+    private boolean onPacket(Stream stream, ByteBuffer packet) {
+        ByteBuffer body = stream.session.decode(packet);
+        if (unauthenticated.remove(stream.id)) {
+            stream.frames.setMaxBytes(FrameDecoder.MAX_PACKET_BYTES);
+            deadlines.cancel(stream.id);
+        }
+        return !body.hasRemaining() || stream.handler.onPacket(stream, body);
+    }
+
+    /** Writes one packet. */
+    void write(Stream stream, Encodable... messages) {
+        if (stream.isReady()) write(stream, stream.session.encodeFrame(context.effects, messages));
+    }
+
+    private void write(Stream stream, ByteBuffer frame) {
+        stream.writtenBytes += frame.remaining();
+        context.effects.add(new Effect.WriteStream(stream.id, frame));
+    }
+
+    /** Calls the handler at this time at the latest. An earlier deadline stays, which is cheaper than moving it. */
+    void setDeadline(Stream stream, long nanos) {
+        if (!stream.isClosed && nanos < deadlines.deadlineNanos(stream.id))
+            deadlines.set(stream.id, Math.max(context.nowNanos, nanos));
+    }
+
+    long nextDeadlineNanos() {
+        return deadlines.nextDeadlineNanos();
+    }
+
+    void tick() {
+        for (Long due; (due = deadlines.pollDue(context.nowNanos)) != null; ) {
+            Stream stream = get(due);
+            if (stream == null) continue;
+            if (unauthenticated.contains(due)) finish(due);
+            else stream.handler.onDeadline(stream);
+        }
+    }
+
+    /** Closes a stream after this input, whose effects may include replies on it. */
+    void finish(long id) {
+        unauthenticated.remove(id);
+        Stream stream = get(id);
+        if (stream != null) finished.add(stream);
+    }
+
+    /** Closes the finished streams. Returns whether there were any. */
+    boolean closeFinished() {
+        if (finished.isEmpty()) return false;
+        for (int i = 0; i < finished.size(); i++) close(finished.get(i)); // handlers may add more
+        finished.clear();
+        return true;
+    }
+
+    /** Closes a stream now. What has been written is still sent. */
+    void close(Stream stream) {
+        if (stream.isClosed) return;
+        context.effects.add(new Effect.CloseStream(stream.id));
+        end(stream, CloseReason.LOCAL);
+    }
+
+    void onClosed(long id, CloseReason reason) {
+        Stream stream = streams.remove(id);
+        if (stream == null) return;
+        if (stream.isAccepted()) accepted--;
+        context.addIncompleteBytes(-stream.frames.bufferedBytes());
+        if (!stream.isClosed) end(stream, reason);
+    }
+
+    private void end(Stream stream, CloseReason reason) {
+        stream.isClosed = true;
+        deadlines.cancel(stream.id);
+        unauthenticated.remove(stream.id);
+        stream.handler.onClosed(stream, reason);
+    }
+
+    /** Closes all streams without telling their handlers. */
+    void closeAll() {
+        for (Stream stream : streams.values()) {
+            if (!stream.isClosed) context.effects.add(new Effect.CloseStream(stream.id));
+            stream.isClosed = true;
+        }
+    }
+}

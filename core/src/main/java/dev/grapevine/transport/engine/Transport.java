@@ -1,0 +1,410 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Input;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import dev.grapevine.transport.CheckPath;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportMessage.Forward;
+import dev.grapevine.transport.engine.TransportMessage.Forwarded;
+import dev.grapevine.transport.engine.TransportMessage.PathAck;
+import dev.grapevine.transport.engine.TransportMessage.PathProbe;
+import dev.grapevine.transport.engine.TransportMessage.Segment;
+import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
+import dev.grapevine.transport.engine.TransportMessage.Sender;
+import dev.grapevine.transport.engine.TransportMessage.StreamAck;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.Handshake;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries the messages of a machine to its peers ({@code docs/protocols/transport.md}). The machine names a member by its
+ * advertised address and says which {@link Delivery} a message needs. Only the transport knows whether that takes UDP,
+ * TCP or a relay, how large a packet may be, and from which address a peer's packets arrive.
+ *
+ * <p>For each input, the machine calls {@link #begin}, then {@link #handle} or whatever it sends, then {@link #flush}.
+ */
+public final class Transport {
+    /**
+     * What a transport is created with.
+     *
+     * @param cluster packets of other clusters are dropped
+     * @param keys null for plaintext
+     * @param secret 64 secret random bits, new for every start
+     * @param ackTimeoutNanos how long an ack may take, {@code > 0}; 250 ms suit a LAN
+     * @param bufferBytes the unit of the limits on queued and incomplete messages
+     * @param sessionIdleNanos a sender that was silent for this long must complete a new handshake
+     */
+    public record Config(
+            String cluster,
+            @Nullable EncryptionKeys keys,
+            long secret,
+            TransportSettings settings,
+            long ackTimeoutNanos,
+            long bufferBytes,
+            long sessionIdleNanos) {}
+
+    /** The wire type of the transport's own messages. */
+    public static final int MESSAGE_TYPE = TransportMessage.TYPE;
+
+    private static final int MESSAGE_HEADER_BYTES = 3; // type and length
+
+    private final TransportContext context;
+    private final Inbox inbox;
+    private final Streams streams;
+    private final ConnectionPool pool;
+    private final Carriers carriers;
+    private final Paths paths;
+    private final PacketWriter writer;
+    private final Channels channels;
+    private final Diagnoses diagnoses;
+    private final Set<Address> failedPeers = new LinkedHashSet<>(); // to report at the end of the input
+
+    /** @param self this process; a client that is no member makes up a name */
+    public Transport(Config config, Member self, TransportHost host) {
+        context = new TransportContext(config, self, host);
+        inbox = new Inbox(context, this::onMessage);
+        streams = new Streams(context);
+        pool = new ConnectionPool(context, streams, new PoolListener());
+        carriers = new Carriers(context, streams, pool, config.sessionIdleNanos(), this::directCarrier);
+        paths = new Paths(context, carriers, streams, this::resend);
+        writer = new PacketWriter(context, paths, carriers, inbox);
+        channels = new Channels(context, paths, writer, inbox, failedPeers::add);
+        diagnoses = new Diagnoses(context, carriers, streams);
+    }
+
+    // ---- inputs
+
+    /**
+     * Prepares for one input.
+     *
+     * @param self this node's current record; packets for its recent generations are still accepted
+     * @param members number of nodes that may send to this one
+     */
+    public void begin(long nowNanos, Effects effects, Member self, int members) {
+        context.nowNanos = nowNanos;
+        context.effects = effects;
+        context.self = self;
+        inbox.begin();
+        carriers.begin(members);
+    }
+
+    /**
+     * Handles datagrams, stream events and ticks, and ignores other inputs.
+     *
+     * @return false for a datagram without valid messages; the machine then has nothing to do, not even {@link #flush}
+     */
+    public boolean handle(Input input) {
+        switch (input) {
+            case Input.Datagram(Address from, ByteBuffer packet) -> {
+                return context.usesUdp() && carriers.onDatagram(from, packet, inbox);
+            }
+            case Input.StreamAccepted(long stream, Address from) -> pool.onAccepted(stream, from);
+            case Input.StreamConnected(long stream) -> streams.onConnected(stream);
+            case Input.StreamBytes(long stream, ByteBuffer bytes) -> streams.onBytes(stream, bytes);
+            case Input.StreamDrained(long stream) -> streams.onDrained(stream);
+            case Input.StreamEnded(long stream) -> streams.finish(stream);
+            case Input.StreamClosed(long stream, CloseReason reason) -> streams.onClosed(stream, reason);
+            case Input.Tick() -> {
+                streams.tick();
+                paths.tick();
+                channels.tick();
+                diagnoses.tick();
+            }
+            default -> {}
+        }
+        return true;
+    }
+
+    /** Ends an input: reports failures to the host, and sends what is batched. */
+    public void flush() {
+        do {
+            while (!failedPeers.isEmpty()) {
+                Address peer = failedPeers.iterator().next();
+                failedPeers.remove(peer);
+                context.host.onSendFailed(peer);
+            }
+            writer.flush();
+            pool.openWaiting();
+        } while (streams.closeFinished() || !failedPeers.isEmpty());
+    }
+
+    /** Returns when the next tick is due. */
+    public long nextDeadlineNanos() {
+        return Math.min(
+                Math.min(streams.nextDeadlineNanos(), paths.nextDeadlineNanos()),
+                Math.min(channels.nextDeadlineNanos(), diagnoses.nextDeadlineNanos()));
+    }
+
+    /** Sends what is batched and closes all connections. No call may follow. */
+    public void close() {
+        writer.flush();
+        streams.closeAll();
+    }
+
+    private void onMessage(TransportMessage message, Inbox.Arrival arrival) {
+        Source from = arrival.source();
+        switch (message) {
+            case PathProbe probe -> {
+                paths.onProbe(from.sender(), arrival.carrier());
+                writer.add(from.replyTo(), MESSAGE_TYPE, new PathAck(probe.token(), probe.packetBytes()), false);
+            }
+            case PathAck ack -> {
+                if (!paths.onAck(ack, arrival.carrier())) diagnoses.onAck(ack, arrival.carrier());
+            }
+            case Forward(Address to, byte[] body) -> {
+                boolean isOneHop = !arrival.carrier().isRelay() && !to.equals(context.self.address());
+                if (isOneHop && context.isLiveMember(to) && inbox.believes(from.sender(), arrival.isEncrypted()))
+                    carriers.sendOneHop(to, new Forwarded(from.sender(), body));
+            }
+            case Forwarded forwarded -> inbox.onForwarded(forwarded, arrival);
+            case Segment segment -> channels.onSegment(segment, arrival);
+            case SegmentAck ack -> channels.onAck(from.sender(), ack);
+            case Sender sender -> {} // both concern the packet or connection, and the inbox has handled them
+            case StreamAck ack -> {}
+        }
+    }
+
+    // ---- sending
+
+    /**
+     * Sends a message of up to 16 MiB. One that does not fit a packet on the path is sent reliably.
+     *
+     * @return false if it was dropped because too much is queued for that peer
+     */
+    public boolean send(Address to, int type, Encodable message, Delivery delivery) {
+        if (delivery != Delivery.RELIABLE && writer.add(to, type, message, delivery == Delivery.BEST_EFFORT)) return true;
+        TypedMessage typed = new TypedMessage(type, message);
+        context.count(typed);
+        Carrier reply = delivery == Delivery.DIRECT ? inbox.replyCarrier(to) : null;
+        if (reply == null || context.host.memberAt(to) != null) return sendReliably(to, typed);
+        carriers.send(to, reply, encode(typed)); // the address may be a NAT's, so IP fragmentation is the best chance
+        return true;
+    }
+
+    private boolean sendReliably(Address to, Encodable messages) {
+        Connection connection = pool.find(to);
+        boolean lacksTcp = paths.hasTcpFailed(to) && (connection == null || !connection.isReady());
+        if (channels.isBusy(to) || lacksTcp && context.isLiveMember(to)) return channels.send(to, messages);
+        return pool.send(to, messages, true);
+    }
+
+    private void resend(Address to, byte[] messages) {
+        TypedMessage.forEach(ByteBuffer.wrap(messages), (fields, type) -> {
+            if (type == MESSAGE_TYPE) writer.add(to, type, Encoded.copyOf(fields), true);
+            else send(to, type, Encoded.copyOf(fields), Delivery.BEST_EFFORT);
+        });
+    }
+
+    private static ByteBuffer encode(TypedMessage message) {
+        Fields body = Fields.growingWriter();
+        message.visitFields(body);
+        return body.asByteBuffer();
+    }
+
+    /** Sends a packet that has only what the host {@linkplain TransportHost#piggyback piggybacks}. */
+    public void sendPiggybacked(Address to) {
+        for (TypedMessage oversized : writer.sendPiggybacked(to))
+            send(to, oversized.type(), oversized.message(), Delivery.RELIABLE);
+    }
+
+    /**
+     * Sends a request to whichever process has this address, even if a member with another name had it last. It arrives
+     * from a {@linkplain Source#isValidated validated} source, and several replies may follow.
+     *
+     * @param overTcp whether to use TCP although this node has UDP
+     */
+    public void sendToAnyProcess(Address to, TypedMessage request, boolean overTcp) {
+        if (overTcp || !context.usesUdp()) {
+            new Exchange(context, streams, inbox, -1, request)
+                    .open(to, 0, Connection.CONNECT_TIMEOUTS * context.timeoutNanos);
+        } else {
+            writer.flush();
+            context.count(request);
+            carriers.sendJoin(to, encode(request));
+        }
+    }
+
+    /**
+     * Sends a request on a TCP connection of its own, which is closed after the first reply.
+     *
+     * @param id {@code >= 0}; for {@link TransportHost#onExchangeAccepted} and {@link TransportHost#onExchangeFailed}
+     */
+    public void exchange(Address to, int id, TypedMessage request, long connectTimeoutNanos) {
+        new Exchange(context, streams, inbox, id, request).open(to, context.host.receiverTag(to), connectTimeoutNanos);
+    }
+
+    /** Replies on a {@link Source#exchange}, if it is still open. */
+    public void reply(long exchange, TypedMessage message) {
+        Stream stream = streams.get(exchange);
+        if (stream == null) return;
+        context.count(message);
+        streams.write(stream, message);
+    }
+
+    /** Returns the size of the largest message that fits in one packet on a path that has not been probed. */
+    public int maxDatagramBytes() {
+        return context.capacityBytes(context.basePacketBytes()) - MESSAGE_HEADER_BYTES;
+    }
+
+    // ---- paths
+
+    private Carrier directCarrier(Address to) {
+        return paths.carrier(to, false);
+    }
+
+    /** Returns whether {@link Delivery#DIRECT} messages to this address take TCP. */
+    public boolean usesTcp(Address to) {
+        return directCarrier(to).isTcp();
+    }
+
+    /**
+     * Notes that a member has answered a {@link Delivery#DIRECT} message with a value that only it had received.
+     *
+     * @return the round-trip time without the time that it took to connect
+     */
+    public long onRoundTrip(Address peer, long elapsedNanos) {
+        Carrier carrier = inbox.replyCarrier(peer);
+        if (carrier != null && carrier.isUdp()) {
+            carriers.markValidated(peer);
+            paths.onUdpRoundTrip(peer);
+            return elapsedNanos;
+        }
+        Connection connection = pool.find(peer);
+        return connection == null ? elapsedNanos : Math.min(elapsedNanos, context.nowNanos - connection.readyNanos());
+    }
+
+    /** Checks the path to a member that is alive but has not answered a {@link Delivery#DIRECT} message. */
+    public void verifyPath(Address peer) {
+        paths.verify(peer);
+    }
+
+    /**
+     * Starts a {@link CheckPath} command.
+     *
+     * @throws IllegalStateException if too many are running
+     */
+    public void checkPath(long id, CheckPath command) {
+        diagnoses.start(id, command.address());
+    }
+
+    /** Returns the paths to live members that are {@linkplain PathStatus#isDegraded degraded}. */
+    public List<PathStatus> degradedPaths() {
+        return paths.degraded();
+    }
+
+    // ---- members
+
+    /** Records the identity of a member that appeared in a valid packet. */
+    public void onMemberSeen(Member member) {
+        carriers.onMemberSeen(member);
+    }
+
+    /** Handles a change of the member list, which the host already reflects; {@code before} is null for a join. */
+    public void onMemberChanged(@Nullable Member before, Member member) {
+        if (before != null && context.host.memberAt(before.address()) == null) paths.remove(before.address());
+        Address address = member.address();
+        boolean isSameProcess = before != null && before.generation() == member.generation();
+        if (isSameProcess && before != null && before.isLive() == member.isLive()) return;
+        if (before != null && !member.equals(context.host.memberAt(address))) return; // another has its address now
+        paths.onMemberChanged(address);
+        if (before == null || isSameProcess && member.status() != Status.FAILED) return;
+        pool.onPeerEnded(address);
+        channels.close(address);
+    }
+
+    // ---- encryption and counters
+
+    /**
+     * Changes the keyring from the next packet on.
+     *
+     * @param changesPrimary whether every member is known to have the primary key, so that all sessions switch to it
+     * @throws IllegalStateException if this node has no key
+     */
+    public void changeKeys(UnaryOperator<EncryptionKeys> change, boolean changesPrimary) {
+        context.keyedEnvelope().changeKeys(change);
+        if (changesPrimary) carriers.onKeyChanged();
+    }
+
+    /** Switches to new nonces, because this process may be the clone of another. */
+    public void renewNonces(long entropy) {
+        if (context.keyedEnvelope().isEncrypted()) context.keyedEnvelope().renewSalt(entropy);
+    }
+
+    /** Returns the bytes of the messages of one type that were sent, without headers and retransmissions by TCP. */
+    public long sentBytes(int type) {
+        return context.sentBytes[type];
+    }
+
+    /** Returns the number of valid packets since the start. */
+    public long goodPackets() {
+        return inbox.goodPackets();
+    }
+
+    /** Returns the number of packets dropped for this reason. */
+    public long badPackets(Reason reason) {
+        return context.badPackets.count(reason);
+    }
+
+    /**
+     * Passes the handshake and the messages of a datagram for any receiver to {@code consumer} without handling them; an
+     * unknown message is passed as null. Returns false instead if packets are encrypted.
+     *
+     * @param decoder as {@link TransportHost#decode}
+     */
+    public boolean peek(
+            ByteBuffer packet,
+            BiFunction<Integer, ByteBuffer, @Nullable Encodable> decoder,
+            Consumer<@Nullable Encodable> consumer) {
+        if (context.envelope.isEncrypted()) return false;
+        ByteBuffer body = context.envelope.uncheckedBody(packet);
+        if (context.envelope.hasHandshake(packet)) consumer.accept(Handshake.decode(body, false));
+        TypedMessage.forEach(
+                body,
+                (fields, type) -> consumer.accept(
+                        type == MESSAGE_TYPE ? TransportMessage.decode(fields) : decoder.apply(type, fields)));
+        return true;
+    }
+
+    private final class PoolListener implements ConnectionPool.Listener {
+        @Override
+        public boolean onPacket(Connection connection, Stream stream, ByteBuffer body) {
+            return inbox.onConnection(body, stream, connection, pool);
+        }
+
+        @Override
+        public void onTcpResult(Address peer, boolean works) {
+            paths.onTcpResult(peer, works);
+        }
+
+        @Override
+        public boolean givesUp(Address peer, long stalledSinceNanos) {
+            return paths.givesUpConnection(peer, stalledSinceNanos);
+        }
+
+        @Override
+        public void onLost(Address peer) {
+            failedPeers.add(peer);
+        }
+
+        @Override
+        public void onUnsent(Address peer, List<Encodable> messages) {
+            for (Encodable unsent : messages)
+                if (!context.isLiveMember(peer) || !channels.send(peer, unsent)) failedPeers.add(peer);
+        }
+    }
+}

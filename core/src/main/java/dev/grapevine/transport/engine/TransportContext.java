@@ -1,0 +1,145 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Effects;
+import dev.grapevine.membership.Member;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportMessage.Forward;
+import dev.grapevine.transport.engine.TransportMessage.PathProbe;
+import dev.grapevine.transport.engine.TransportMessage.Sender;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Hash;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.ProcessSecret.Purpose;
+import java.nio.ByteBuffer;
+
+/** State shared by the parts of the transport: settings, envelopes, counters, and the time and effects of the input. */
+final class TransportContext {
+    /** The packet size that is used until a larger one is confirmed (RFC 8899, BASE_PLPMTU). */
+    private static final int BASE_PACKET_BYTES = 1_200;
+
+    private static final int TYPES = 256;
+
+    final TransportSettings settings;
+    final TransportHost host;
+    final BadPackets badPackets = new BadPackets();
+
+    /** How long an ack may take. All other timeouts are multiples of it. */
+    final long timeoutNanos;
+
+    /** The envelope of what this node sends unasked. */
+    final Envelope envelope;
+
+    /** The other envelope that is accepted while encryption is being switched; otherwise the same. */
+    final Envelope otherEnvelope;
+
+    /** Bytes of the messages sent, by wire type. */
+    final long[] sentBytes = new long[TYPES];
+
+    private final long maxQueuedBytes;
+    private final long maxIncompleteBytes;
+    private long incompleteBytes;
+    private long draws;
+
+    long nowNanos;
+    Effects effects = new Effects();
+    Member self;
+
+    TransportContext(Transport.Config config, Member self, TransportHost host) {
+        this.settings = config.settings();
+        this.host = host;
+        this.self = self;
+        this.timeoutNanos = config.ackTimeoutNanos();
+        maxQueuedBytes = Math.max(config.bufferBytes() / 16, 2L << 20); // the protocols' send windows must fit
+        maxIncompleteBytes = Math.max(config.bufferBytes(), FrameDecoder.MAX_PACKET_BYTES + (3L << 20));
+        Envelope primary = new Envelope(config.cluster(), config.keys(), config.secret());
+        boolean acceptsBoth = config.keys() != null && settings.encryption() != EncryptionMode.REQUIRE;
+        Envelope fallback = acceptsBoth ? new Envelope(config.cluster(), null, config.secret()) : primary;
+        envelope = settings.encryption() == EncryptionMode.ACCEPT ? fallback : primary;
+        otherEnvelope = settings.encryption() == EncryptionMode.ACCEPT ? primary : fallback;
+    }
+
+    /** Returns the envelope that has the keys, if there are any. */
+    Envelope keyedEnvelope() {
+        return envelope.isEncrypted() ? envelope : otherEnvelope;
+    }
+
+    /** Returns the envelope for a received packet. It rejects the packet if that kind is not accepted. */
+    Envelope envelopeFor(ByteBuffer packet) {
+        return Envelope.claimsEncryption(packet) == envelope.isEncrypted() ? envelope : otherEnvelope;
+    }
+
+    boolean usesUdp() {
+        return settings.mode() == TransportMode.AUTO;
+    }
+
+    int basePacketBytes() {
+        return Math.min(BASE_PACKET_BYTES, settings.maxPacketBytes());
+    }
+
+    /** Returns the space for messages in a packet of this size, whichever carrier it takes. */
+    int capacityBytes(int packetBytes) {
+        return packetBytes
+                - keyedEnvelope().overheadBytes()
+                - Sender.MAX_BYTES
+                - PathProbe.MAX_UNPADDED_BYTES
+                - Forward.MAX_HEADER_BYTES;
+    }
+
+    /** Returns how many bytes may wait for one peer, not counting the message being added. */
+    long maxQueuedBytes() {
+        return maxQueuedBytes;
+    }
+
+    /**
+     * Returns whether so many more bytes of incomplete messages may be buffered. They cannot be authenticated yet, so
+     * all peers share one budget.
+     */
+    boolean mayBuffer(long bytes) {
+        return incompleteBytes + bytes <= maxIncompleteBytes;
+    }
+
+    void addIncompleteBytes(long bytes) {
+        incompleteBytes += bytes;
+    }
+
+    /** Returns where to send for a member: its alternate address if this node lacks the family of the other. */
+    Address socketAddress(Address advertised) {
+        if (advertised.v6() == self.address().v6() || self.alternateAddress() != null) return advertised;
+        Member member = host.memberAt(advertised);
+        Address alternate = member == null ? null : member.alternateAddress();
+        return alternate == null || alternate.v6() == advertised.v6() ? advertised : alternate;
+    }
+
+    /** Returns the address under which the protocols know the sender of a datagram. */
+    Address advertisedAddress(Address source) {
+        Member member = host.memberAt(source);
+        return member == null ? source : member.address();
+    }
+
+    boolean isLiveMember(Address address) {
+        Member member = host.memberAt(address);
+        return member != null && member.isLive();
+    }
+
+    /** Returns 32 bits that a peer cannot predict. */
+    int newToken() {
+        return (int) envelope.secret().derive(Purpose.TOKEN, ++draws, 0, 0);
+    }
+
+    /** Returns {@code timeoutNanos << doublings} with up to 25 % of jitter, so that nodes do not retry together. */
+    long backoffNanos(int doublings) {
+        long nanos = timeoutNanos << doublings;
+        return nanos + Math.floorMod(Hash.join(Member.hash(self.name()), ++draws), nanos / 4);
+    }
+
+    void count(TypedMessage typed) {
+        sentBytes[typed.type()] += typed.message().sizeBytes();
+    }
+
+    void onBadPacket(Reason reason, Address from) {
+        badPackets.add(reason, from, nowNanos, effects);
+    }
+}

@@ -1,0 +1,95 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** The transport's own messages. Layouts: {@code docs/protocols/transport.md}. */
+sealed interface TransportMessage extends Encodable {
+    /** The wire type of all of them. */
+    int TYPE = 22;
+
+    /** The advertised address of the sender of this packet or connection. */
+    record Sender(Address address) implements TransportMessage {
+        static final int MAX_BYTES = 22;
+    }
+
+    /**
+     * Asks for a {@link PathAck} on the same carrier.
+     *
+     * @param token identifies the path at the sender, and cannot be guessed
+     * @param packetBytes the packet size that an ack confirms
+     * @param paddingBytes written, but not read
+     */
+    record PathProbe(int token, int packetBytes, int paddingBytes) implements TransportMessage {
+        static final int MAX_UNPADDED_BYTES = 9;
+    }
+
+    /** Echoes a {@link PathProbe}. */
+    record PathAck(int token, int packetBytes) implements TransportMessage {}
+
+    /** How many bytes of this TCP connection the sender has read. */
+    record StreamAck(long bytes) implements TransportMessage {}
+
+    /** Asks the receiver to relay a packet body to a member. */
+    record Forward(Address to, byte[] body) implements TransportMessage {
+        static final int MAX_HEADER_BYTES = 25;
+    }
+
+    /** A packet body that the sender relays for {@code origin}. */
+    record Forwarded(Address origin, byte[] body) implements TransportMessage {}
+
+    /** A part of the byte stream of a reliable channel; sequence numbers count segments from 0. */
+    record Segment(int channel, long sequence, byte[] bytes) implements TransportMessage {
+        static final int MAX_HEADER_BYTES = 17;
+        static final long MAX_SEQUENCE = (1L << 49) - 1;
+    }
+
+    /** Acks all segments before {@code next}, and segment {@code next + i} for each bit i of {@code selective}. */
+    record SegmentAck(int channel, long next, long selective) implements TransportMessage {}
+
+    /** One prototype per message, in wire type order. */
+    final class Examples {
+        private static final List<TransportMessage> ALL = List.of(
+                new Sender(Address.loopback(1)),
+                new PathProbe(0, 0, 0),
+                new PathAck(0, 0),
+                new StreamAck(0),
+                new Forward(Address.loopback(1), new byte[0]),
+                new Forwarded(Address.loopback(1), new byte[0]),
+                new Segment(0, 0, new byte[0]),
+                new SegmentAck(0, 0, 0));
+
+        private Examples() {}
+    }
+
+    @Override
+    default TransportMessage visitFields(Fields f) {
+        int max = TransportSettings.MAX_PACKET_BYTES;
+        return switch (f.typeTag(this, Examples.ALL)) {
+            case Sender(Address address) -> new Sender(f.reachable(address));
+            case PathProbe(int token, int packetBytes, int paddingBytes) ->
+                new PathProbe(
+                        f.i32(token), f.varint(packetBytes, 0, max), f.raw(new byte[paddingBytes], paddingBytes).length);
+            case PathAck(int token, int packetBytes) -> new PathAck(f.i32(token), f.varint(packetBytes, 0, max));
+            case StreamAck(long bytes) -> new StreamAck(f.varint(bytes));
+            case Forward(Address to, byte[] body) -> new Forward(f.reachable(to), f.bytes(body, max));
+            case Forwarded(Address origin, byte[] body) -> new Forwarded(f.reachable(origin), f.bytes(body, max));
+            case Segment(int channel, long sequence, byte[] bytes) ->
+                new Segment(f.i32(channel), f.varint(sequence, 0, Segment.MAX_SEQUENCE), f.bytes(bytes, max));
+            case SegmentAck(int channel, long next, long selective) ->
+                new SegmentAck(f.i32(channel), f.varint(next, 0, Segment.MAX_SEQUENCE), f.i64(selective));
+        };
+    }
+
+    default TypedMessage typed() {
+        return new TypedMessage(TYPE, this);
+    }
+
+    static TransportMessage decode(ByteBuffer from) {
+        return Examples.ALL.getFirst().visitFields(Fields.reader(from));
+    }
+}

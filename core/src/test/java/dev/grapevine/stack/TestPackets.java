@@ -1,0 +1,28 @@
+package dev.grapevine.stack;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Hash;
+import java.nio.ByteBuffer;
+import dev.grapevine.swim.Message;
+import dev.grapevine.transport.engine.StreamSession;
+import dev.grapevine.transport.engine.TypedMessage;
+
+/** Parts of packets, for tests that play a peer. */
+final class TestPackets {
+    private TestPackets() {}
+
+    static TypedMessage typed(Message message) {
+        return new TypedMessage(message.type(), message);
+    }
+
+    /** Returns what an encrypted packet for this member is bound to, as docs/security.md defines it. */
+    static long identity(Member member) {
+        return (long) member.nameTag() << 32 | Hash.mix(member.generation()) >>> 32;
+    }
+
+    /** Returns the first frame of a plaintext client. */
+    static ByteBuffer clientHello(String cluster) {
+        return new StreamSession(new Envelope(cluster, null, 1)).clientHello(0);
+    }
+}
