@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private static final int REQUIRED_RESPONSES = 3;
     private static final int MAX_ALL_TO_ALL = 16; // up to this size every member may ask every other
+    private static final int MAX_OUTSTANDING = 64; // requests of a node that asks all, or the responses would swamp it
+    private static final int MAX_BACKOFF_SHIFT = 3;
     private static final int MAX_WAITS = 1_000;
     private static final long NO_COMMAND = -1;
     private static final long CHECK_INTERVAL_NANOS = 20_000_000;
@@ -61,6 +63,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private boolean isInSync;
     private long nextCheckNanos = Long.MAX_VALUE;
     private long lastPollNanos = Long.MIN_VALUE / 2;
+    private int silentPolls; // consecutive poll intervals in which nobody responded
 
     /**
      * Creates the protocol.
@@ -162,6 +165,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     }
 
     private void onResponse(Address from, Response response, ProtocolContext context) {
+        silentPolls = 0;
         if (waits.isEmpty()) return;
         // A response can arrive after its sender has left, and its data will then never come.
         if (response.isInSync() && response.inSync().stream().anyMatch(sender -> hasEnded(sender, context))) return;
@@ -214,17 +218,18 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             return;
         }
         poll(context, effects);
-        boolean isAwaited = waits.stream().anyMatch(wait -> wait.id != NO_COMMAND);
-        nextCheckNanos = context.nowNanos() + (isAwaited ? CHECK_INTERVAL_NANOS : POLL_INTERVAL_NANOS / 4);
+        nextCheckNanos = context.nowNanos() + (isAwaited() ? CHECK_INTERVAL_NANOS : POLL_INTERVAL_NANOS / 4);
     }
 
     // ---- asking ----
 
     private void poll(ProtocolContext context, List<Effect<SyncMessage>> effects) {
-        if (context.nowNanos() - lastPollNanos >= POLL_INTERVAL_NANOS) {
+        if (context.nowNanos() - lastPollNanos >= pollIntervalNanos(context)) {
             lastPollNanos = context.nowNanos();
-            unanswered = new HashSet<>(asked);
-            unanswered.removeIf(this::hasResponded);
+            if (!asked.isEmpty()) silentPolls++;
+            unanswered = new HashSet<>();
+            for (Address peer : asked)
+                if (!hasResponded(peer) && unanswered.size() < MAX_ALL_TO_ALL) unanswered.add(peer);
             asked.clear();
             for (Wait wait : waits)
                 wait.targets.forEach((peer, target) -> {
@@ -246,8 +251,28 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 Member member = context.member(identity.name());
                 if (member != null && member.isLive() && asked.size() < MAX_ALL_TO_ALL) ask(address, effects);
             });
-        if (!lacksResponses && inSyncMembers.isEmpty() && mayAskAll(context))
-            for (Address peer : context.snapshot().livePeers()) if (!hasResponded(peer)) ask(peer, effects);
+        if (!lacksResponses && inSyncMembers.isEmpty() && mayAskAll(context)) askAll(context, effects);
+    }
+
+    /** Backs off with jitter while nobody responds and no caller waits, because overload looks like silence too. */
+    private long pollIntervalNanos(ProtocolContext context) {
+        if (silentPolls < 2 || isAwaited()) return POLL_INTERVAL_NANOS;
+        long nanos = POLL_INTERVAL_NANOS << Math.min(silentPolls - 1, MAX_BACKOFF_SHIFT);
+        return nanos - Math.floorMod(Member.hash(context.self().name()), nanos / 2);
+    }
+
+    private boolean isAwaited() {
+        return waits.stream().anyMatch(wait -> wait.id != NO_COMMAND);
+    }
+
+    private void askAll(ProtocolContext context, List<Effect<SyncMessage>> effects) {
+        long outstanding = asked.stream().filter(peer -> !hasResponded(peer)).count();
+        for (Address peer : context.snapshot().livePeers()) {
+            if (outstanding >= MAX_OUTSTANDING) return;
+            if (asked.contains(peer) || hasResponded(peer)) continue;
+            ask(peer, effects);
+            outstanding++;
+        }
     }
 
     /** Asks {@code count} random peers per interval, first those that have not responded yet. */

@@ -69,7 +69,7 @@ final class AntiEntropy {
      */
     void startCatchUp() {
         catchUpProbes = CATCH_UP_PROBES;
-        long dueNanos = context.nowNanos + context.jittered(context.settings.gossipIntervalNanos() / 2);
+        long dueNanos = context.nowNanos + catchUpDelayNanos();
         if (dueNanos < context.timers.deadlineNanos(new Timer.ProbeDue()))
             context.timers.set(new Timer.ProbeDue(), dueNanos);
     }
@@ -78,12 +78,21 @@ final class AntiEntropy {
     long nextProbeDelayNanos() {
         if (catchUpProbes == 0) return context.flapDamper.probeIntervalNanos();
         catchUpProbes--;
-        return context.jittered(context.settings.gossipIntervalNanos() / 2);
+        return catchUpDelayNanos();
     }
 
-    /** Returns whether this node is catching up. Members that are new to it are then mostly known to the others. */
+    private long catchUpDelayNanos() {
+        return context.health.backOff(context.jittered(context.settings.gossipIntervalNanos() / 2));
+    }
+
+    /** Returns whether this node is in a catch-up burst. */
     boolean isCatchingUp() {
         return catchUpProbes > 0;
+    }
+
+    /** Returns whether members that are new to this node are probably known to the others, and so need no gossip. */
+    boolean isBehind() {
+        return isCatchingUp() || context.health.isOverloaded();
     }
 
     /** Records that a peer's table equals ours. */
@@ -225,7 +234,7 @@ final class AntiEntropy {
         switch (remote.status()) {
             case ALIVE -> {
                 // The other nodes already know these members.
-                if (local == null && isCatchingUp()) memberList.applyAliveQuietly(remote, 1, from);
+                if (local == null && isBehind()) memberList.applyAliveQuietly(remote, 1, from);
                 else memberList.applyAlive(remote, 1, from);
             }
             case SUSPECT -> {

@@ -72,7 +72,7 @@ final class FullView implements ViewStrategy {
     private void onAlive(Update.Alive alive, Route from) {
         Member existing = context.table.member(alive.name());
         boolean failed = existing != null && existing.status() == Status.FAILED;
-        boolean isNew = existing == null && antiEntropy.isCatchingUp()
+        boolean isNew = existing == null && antiEntropy.isBehind()
                 ? memberList.applyAliveQuietly(alive.member(), alive.hops(), from)
                 : memberList.applyAlive(alive.member(), alive.hops(), from);
         if (alive.hops() == 0) joinHandler.sendObservedAddress(alive.member(), from);

@@ -23,6 +23,7 @@ import java.util.Map;
 final class JoinHandler {
     private static final int MIN_JOIN_GROUP = 3; // smaller groups are admitted one by one
     private static final int MIN_RETURN_GROUP = 8; // fewer are left to gossip
+    private static final int MAX_GROUP_BACKOFF_SHIFT = 4;
     private static final int MAX_BATCH = 50_000;
 
     private final MembershipContext context;
@@ -32,6 +33,7 @@ final class JoinHandler {
     private final Map<Kind, Map<String, Member>> batches = new EnumMap<>(Kind.class); // batches to announce
     private long lastAdmittedNanos = Long.MIN_VALUE / 2;
     private long lastGroupAdmittedNanos = Long.MIN_VALUE / 2; // when the last group was admitted
+    private int groupBackoffShift;
 
     JoinHandler(MembershipContext context, MemberList memberList, Prober prober, MemberAnnouncer announcer) {
         this.context = context;
@@ -104,6 +106,8 @@ final class JoinHandler {
         boolean isRetry = !needsNewGeneration && row >= 0 && existing.generation() == joiner.generation();
         if (needsNewGeneration)
             admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
+        else if (batches.getOrDefault(Kind.JOINED, Map.of()).containsKey(joiner.name()))
+            addToBatch(Kind.JOINED, joiner, context.nowNanos); // an impatient joiner must not bypass its group
         else if (isRetry || from.isStream()) {
             // The table may still be in flight.
             long sentNanos =
@@ -114,13 +118,26 @@ final class JoinHandler {
             boolean isSmallCluster = context.table.live() <= MemberAnnouncer.SMALL_CLUSTER;
             boolean massJoin = !isSmallCluster || lastGroupAdmittedNanos == lastAdmittedNanos;
             long dueNanos = lastAdmittedNanos + context.settings.gossipIntervalNanos() / (massJoin ? 4 : 200);
-            if (!isSmallCluster || context.nowNanos < dueNanos || batches.containsKey(Kind.JOINED))
+            if (!isSmallCluster || context.nowNanos < dueNanos || batches.containsKey(Kind.JOINED)) {
                 addToBatch(Kind.JOINED, joiner, dueNanos);
-            else {
+                if (massJoin) awaitMoreJoiners();
+            } else {
                 lastAdmittedNanos = context.nowNanos;
                 admitNow(joiner, from);
             }
         }
+    }
+
+    /**
+     * Keeps a group open while joiners keep arriving. Every group costs a message to each member, and a member that has
+     * not received the previous group yet cannot forward the next. So the time between groups backs off exponentially.
+     */
+    private void awaitMoreJoiners() {
+        long quietNanos = context.settings.gossipIntervalNanos() / 4;
+        long latestNanos = lastAdmittedNanos + (quietNanos << groupBackoffShift);
+        context.timers.set(
+                new Timer.AnnounceDue(Kind.JOINED),
+                Math.clamp(latestNanos, context.nowNanos, context.nowNanos + quietNanos));
     }
 
     /** Adds a member to the batch that is announced at {@code dueNanos}. */
@@ -139,6 +156,8 @@ final class JoinHandler {
         Map<String, Member> batch = batches.remove(kind);
         if (batch == null) return;
         if (kind == Kind.JOINED) {
+            boolean followsGroup = context.nowNanos - lastGroupAdmittedNanos < maxGroupIntervalNanos() * 2;
+            groupBackoffShift = followsGroup ? Math.min(MAX_GROUP_BACKOFF_SHIFT, groupBackoffShift + 1) : 0;
             lastAdmittedNanos = context.nowNanos;
             if (batch.size() < MIN_JOIN_GROUP && context.table.live() <= MemberAnnouncer.SMALL_CLUSTER) {
                 for (Member joiner : batch.values()) admitNow(joiner, Route.datagram(joiner.address()));
@@ -157,6 +176,10 @@ final class JoinHandler {
             if (member != null && member.isLive()) members.add(member);
         }
         if (members.size() >= (kind == Kind.RETURNED ? MIN_RETURN_GROUP : 1)) announcer.announce(kind, members);
+    }
+
+    private long maxGroupIntervalNanos() {
+        return context.settings.gossipIntervalNanos() / 4 << MAX_GROUP_BACKOFF_SHIFT;
     }
 
     /** Sends the table to one joiner immediately. The others are notified shortly after. */

@@ -9,6 +9,12 @@ import dev.grapevine.membership.MembershipEvent;
  * ({@link #maySuspect}) and declare them failed ({@link #failureDelayNanos}).
  */
 final class LocalHealth {
+    /** Up to this size, suspicions cause too little traffic to sustain an overload. */
+    static final int SMALL_CLUSTER = 8;
+
+    private static final int REFUTATION_LEAK_INTERVALS = 8; // one refutation is forgotten in this time
+    private static final int TOLERATED_REFUTATIONS = 2;
+    private static final int MAX_REFUTATIONS = 8;
     private static final int MAX_HEALTHY_SCORE = 2;
     private static final int DEGRADED_INTERVALS = 10; // how long the node counts as degraded after a symptom
     private static final int MIN_SELF_PRESERVATION_SUSPECTS = 8; // a small cluster may lose a third in one crash
@@ -23,6 +29,8 @@ final class LocalHealth {
     private boolean isolated;
     private long connectedSinceNanos;
     private long degradedNanos = Long.MIN_VALUE / 2;
+    private long lastDelayNanos = Long.MIN_VALUE / 2;
+    private long refutationsExpireNanos; // when the leaky bucket of refutations is empty
     private int directAcks;
     private boolean selfPreserving;
     private long selfPreservingSinceNanos;
@@ -66,10 +74,24 @@ final class LocalHealth {
 
     void onPause(long pauseNanos) {
         long interval = context.settings.probeIntervalNanos();
+        onDelay();
         increment(1 + (int) Math.min(8, pauseNanos / interval));
         context.publish(new MembershipEvent.Paused(pauseNanos, score));
         if (pauseNanos >= interval) markDegraded();
         if (pauseNanos >= ISOLATION_INTERVALS * interval) connectedSinceNanos = context.nowNanos;
+    }
+
+    /** Records a sign of queueing: a pause, or an ack after its timeout. */
+    void onDelay() {
+        lastDelayNanos = context.nowNanos;
+    }
+
+    /** Records that another member has refuted a suspicion or a failure declaration. */
+    void onRefuted() {
+        long stepNanos = REFUTATION_LEAK_INTERVALS * context.settings.probeIntervalNanos();
+        refutationsExpireNanos = Math.min(
+                Math.max(refutationsExpireNanos, context.nowNanos) + stepNanos,
+                context.nowNanos + MAX_REFUTATIONS * stepNanos);
     }
 
     /** Records a failure that was probably caused by this node's own host or network. */
@@ -114,6 +136,31 @@ final class LocalHealth {
     boolean isHealthy() {
         return score <= MAX_HEALTHY_SCORE
                 && context.nowNanos - degradedNanos > DEGRADED_INTERVALS * context.settings.probeIntervalNanos();
+    }
+
+    /**
+     * Returns whether this node or its network has more work than it can do: the score is high, and things arrive late
+     * instead of not at all, as they would in a partition. The node then slows down the work that can wait.
+     */
+    boolean isOverloaded() {
+        return score > MAX_HEALTHY_SCORE
+                && context.nowNanos - lastDelayNanos < 2 * scale(context.settings.probeIntervalNanos());
+    }
+
+    /** Scales the delay of gossip or a retry by the score while this node is overloaded. */
+    long backOff(long nanos) {
+        return isOverloaded() ? scale(nanos) : nanos;
+    }
+
+    /**
+     * Returns how much longer a probe waits for a member whose host has accepted a connection: up to 12 intervals while
+     * refutations are frequent, otherwise 0. Each false suspicion is gossiped twice, which keeps further members too busy
+     * to ack in time. All nodes see the refutations, so they back off together.
+     */
+    long busyGraceNanos() {
+        if (context.table.live() <= SMALL_CLUSTER) return 0;
+        long toleratedNanos = TOLERATED_REFUTATIONS * REFUTATION_LEAK_INTERVALS * context.settings.probeIntervalNanos();
+        return Math.max(0, refutationsExpireNanos - context.nowNanos - toleratedNanos) / 4;
     }
 
     /** Returns when the node was last marked as degraded; far in the past if never. */

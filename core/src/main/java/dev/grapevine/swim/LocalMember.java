@@ -29,6 +29,7 @@ final class LocalMember {
 
     private static final int MAX_KNOWN_PEERS = 16;
     private static final int PARTITION_WINDOW_INTERVALS = 30;
+    private static final int PAUSE_WINDOW_INTERVALS = 10; // more frequent pauses count as flapping
     private static final int CONFLICT_TIMEOUT_INTERVALS = 60; // until a silent holder of our name counts as gone
 
     private final MembershipContext context;
@@ -40,6 +41,8 @@ final class LocalMember {
     private @Nullable Address observedAddress; // the source address that a peer last reported for our packets
     private @Nullable Member conflicting; // the member that holds our name; if set, this node is excluded
     private long conflictingSeenNanos; // when that member was last heard of
+    private long resumedNanos = Long.MIN_VALUE / 2; // when the last long pause ended
+    private long pausedIncarnation = -1;
     private @Nullable Address reportedConflict; // the conflicting process that was last reported to the application
 
     LocalMember(MembershipContext context, MemberList memberList, SeedList seeds) {
@@ -124,9 +127,28 @@ final class LocalMember {
         announce(next.withAddress(address, next.incarnation()).withAlternateAddress(alternate));
     }
 
-    /** Increments this node's incarnation and gossips it. */
-    void incrementIncarnation() {
-        announce(context.self.member.supersede(context.self.member.incarnation()));
+    /**
+     * Finds out whether others have suspected this node during a pause: a peer with a newer record of it replies with
+     * that record. Gossiping a new incarnation just in case would cost N² messages when a whole cluster is starved.
+     */
+    void onLongPause() {
+        long intervalNanos = context.settings.probeIntervalNanos();
+        if (context.nowNanos - resumedNanos < PAUSE_WINDOW_INTERVALS * intervalNanos
+                || context.flapDamper.isQuarantined()) return;
+        Member self = context.self.member;
+        resumedNanos = context.nowNanos;
+        pausedIncarnation = self.incarnation();
+        if (!context.view().needsAgreement()) announce(self.supersede(self.incarnation())); // only neighbors hear it
+        else
+            for (Member peer :
+                    context.table.sample(context.settings.gossipFanout(), context.self, null, context.random))
+                context.send(peer.address(), new Message.MemberRecord(self));
+    }
+
+    /** Returns whether a recent pause explains a claim about this incarnation. */
+    private boolean wasPaused(long incarnation) {
+        return incarnation == pausedIncarnation
+                && context.nowNanos - resumedNanos < PAUSE_WINDOW_INTERVALS * context.settings.probeIntervalNanos();
     }
 
     void announceLeave() {
@@ -178,8 +200,10 @@ final class LocalMember {
             // If both sides list each other as failed, the cause was a partition, not their health.
             boolean partitioned = !context.flapDamper.isQuarantined()
                     && (context.flapDamper.sawPartition() || sawOtherSideFail(from.address()));
-            if (!partitioned && context.flapDamper.suppressesRefutation(incarnation, status)) return;
-            if (status == Status.SUSPECT || status == Status.FAILED && !partitioned) context.health.increment(1);
+            if (!wasPaused(incarnation)) {
+                if (!partitioned && context.flapDamper.suppressesRefutation(incarnation, status)) return;
+                if (status == Status.SUSPECT || status == Status.FAILED && !partitioned) context.health.increment(1);
+            }
             announce(context.self.member.supersede(incarnation));
             // Send the refutation straight to the sender, ahead of gossip.
             context.send(from, new Update.Alive(context.self.member, 0));

@@ -100,6 +100,7 @@ final class MemberList {
         if (before.generation() != claim.generation()) state.phiAccrual = null; // a different process
         else if (before.status() != Status.ALIVE) {
             state.refutedNanos = context.nowNanos;
+            context.health.onRefuted();
             if (state.phiAccrual != null) state.phiAccrual.onResponse(context.nowNanos);
         }
         replace(state, claim.withStatus(Status.ALIVE, claim.incarnation()));

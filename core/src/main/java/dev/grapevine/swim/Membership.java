@@ -93,7 +93,6 @@ public final class Membership {
 
     private static final int LONG_PAUSE_INTERVALS =
             2; // probe intervals: a full probe takes this long and may start a suspicion
-    private static final int MIN_INCARNATION_BUMP_INTERVALS = 10;
 
     private final MembershipContext context;
     private final SeedList seeds;
@@ -108,7 +107,6 @@ public final class Membership {
     private boolean started;
     private boolean leaving;
     private boolean left;
-    private long lastIncarnationBumpNanos = Long.MIN_VALUE / 2;
 
     /** Creates the machine for {@code self}, a live member. {@code random} must belong to this node alone. */
     public Membership(Member self, MembershipSettings settings, RandomGenerator random) {
@@ -132,6 +130,10 @@ public final class Membership {
         context.begin(nowNanos, effects);
         if (left) return;
         if (!started) start();
+        // Overdue timers wait for the tick, which a driver delivers after the packets that it has buffered. One of
+        // those
+        // may be the ack that cancels a timeout, and a node that is behind should finish work before it starts more.
+        boolean isBehind = context.timers.nextDeadlineNanos() < nowNanos;
         switch (input) {
             case Input.Received(Route from, Message message) -> {
                 if (self.conflicting() == null || isAllowedDuringConflict(message)) onMessage(from, message);
@@ -150,7 +152,7 @@ public final class Membership {
             case Input.Paused(long pauseNanos) -> onPause(pauseNanos);
             case Input.Tick() -> {}
         }
-        tick();
+        if (!isBehind || input instanceof Input.Tick) tick();
     }
 
     private void onCommand(MemberCommand command) {
@@ -255,18 +257,7 @@ public final class Membership {
         prober.onPause();
         seeds.onPause(pauseNanos);
         suspicions.onPause(pauseNanos);
-        // After a long pause, others may be about to declare this node failed; a new incarnation preempts that. After a
-        // short pause it can wait to be suspected, and a node that pauses often must not flood the cluster with
-        // incarnations.
-        long probeIntervalNanos = context.settings.probeIntervalNanos();
-        boolean bumpedRecently =
-                context.nowNanos - lastIncarnationBumpNanos < MIN_INCARNATION_BUMP_INTERVALS * probeIntervalNanos;
-        if (pauseNanos < LONG_PAUSE_INTERVALS * probeIntervalNanos
-                || bumpedRecently
-                || leaving
-                || context.flapDamper.isQuarantined()) return;
-        lastIncarnationBumpNanos = context.nowNanos;
-        self.incrementIncarnation();
+        if (pauseNanos >= LONG_PAUSE_INTERVALS * context.settings.probeIntervalNanos() && !leaving) self.onLongPause();
     }
 
     /** Returns the updates that wait to be piggybacked. */

@@ -120,7 +120,7 @@ final class MembershipContext {
         queue.add(update);
         changedNanos = nowNanos;
         long lastNanos = queue.size() <= SHORT_QUEUE_SIZE ? previousGossipNanos : lastGossipNanos;
-        long dueNanos = Math.max(nowNanos, lastNanos + settings.gossipIntervalNanos());
+        long dueNanos = Math.max(nowNanos, lastNanos + health.backOff(settings.gossipIntervalNanos()));
         if (timers.deadlineNanos(new Timer.GossipDue()) > dueNanos) timers.set(new Timer.GossipDue(), dueNanos);
     }
 
@@ -140,10 +140,11 @@ final class MembershipContext {
         previousGossipNanos = lastGossipNanos;
         lastGossipNanos = nowNanos;
         // A burst of updates (a mass join, a healed partition) may need several packets per round.
-        int packets = Math.min(MAX_PACKETS_PER_ROUND, 1 + queue.size() / UPDATES_PER_PACKET);
+        int packets =
+                Math.min(health.isOverloaded() ? 1 : MAX_PACKETS_PER_ROUND, 1 + queue.size() / UPDATES_PER_PACKET);
         for (Member target : table.sample(settings.gossipFanout(), self, null, random))
             effects.add(new Effect.Gossip(target.address(), packets));
-        timers.set(new Timer.GossipDue(), nowNanos + settings.gossipIntervalNanos());
+        timers.set(new Timer.GossipDue(), nowNanos + health.backOff(settings.gossipIntervalNanos()));
     }
 
     /** Returns {@code nanos} with ±50 % jitter, so that nodes do not synchronize. */

@@ -64,6 +64,7 @@ final class Prober {
         int digest; // sent in the last ping
         boolean timeoutRestarted; // whether the current timeout was restarted after a local pause
         boolean udpTimedOut;
+        boolean hadGrace; // whether the last timeout was extended for a busy member
         boolean tcpFailed;
         boolean tcpStarted;
         boolean tcpAccepted;
@@ -87,6 +88,7 @@ final class Prober {
 
     private static final int MAX_RELAYED_PROBES = 256;
     private static final int MAX_PROBES = 1_024; // limits the probes that anti-entropy triggers
+    private static final int MAX_SUSPICION_PROBES = 32; // half of a driver's outbound connections
     private static final int SEQUENCES = 1 << 14; // two bytes as a varint
     private static final int CANDIDATES_PER_RELAY = 3;
 
@@ -121,7 +123,10 @@ final class Prober {
 
     // ---- probing ----
 
-    /** Probes a member, unless a probe for the same purpose is already running. Returns whether a probe was started. */
+    /**
+     * Probes a member, unless a probe for the same purpose or too many others are already running. Returns whether a
+     * probe was started.
+     */
     boolean probe(MemberState state, Purpose purpose) {
         return probe(state, purpose, acked -> {});
     }
@@ -132,7 +137,7 @@ final class Prober {
         if (purpose != Purpose.FINAL_CHECK)
             for (Probe running : probes.values())
                 if (running.state == state && running.purpose == purpose) return false;
-        if (purpose == Purpose.BULK_RECONNECT && probes.size() >= MAX_PROBES) return false;
+        if (probes.size() >= maxProbes(purpose)) return false;
         Probe probe = new Probe(nextSequence(), state, purpose, context.nowNanos, callback);
         probes.put(probe.sequence, probe);
         Member target = state.member;
@@ -156,6 +161,22 @@ final class Prober {
             context.send(
                     state.member.address(),
                     new Message.MemberRecord(state.member.withStatus(claim.status(), claim.incarnation())));
+    }
+
+    /**
+     * Limits the probes that suspicions trigger. Each costs relays and a connection, and may start another suspicion, so
+     * without a limit an overload would sustain itself.
+     */
+    private int maxProbes(Purpose purpose) {
+        return switch (purpose) {
+            case CONFIRM, FINAL_CHECK, CHECK_CLAIM -> {
+                int reconnects = 0; // they cost one packet each
+                for (Probe probe : probes.values()) if (isReconnect(probe.purpose)) reconnects++;
+                yield reconnects + MAX_SUSPICION_PROBES / (context.health.isOverloaded() ? 4 : 1);
+            }
+            case BULK_RECONNECT -> MAX_PROBES;
+            case ROUTINE, RECONNECT, NAME_CONFLICT -> Integer.MAX_VALUE; // paced by timers, or by the joiner
+        };
     }
 
     private static boolean isReconnect(Purpose purpose) {
@@ -202,7 +223,11 @@ final class Prober {
         Probe probe = probes.get(sequence);
         if (probe == null) return;
         if (probe.udpTimedOut) {
-            fail(probe);
+            long graceNanos =
+                    probe.tcpAccepted && !probe.tcpFailed && !probe.hadGrace ? context.health.busyGraceNanos() : 0;
+            probe.hadGrace = true;
+            if (graceNanos > 0) context.timers.set(new Timer.ProbeTimeout(sequence), context.nowNanos + graceNanos);
+            else fail(probe);
             return;
         }
         probe.udpTimedOut = true;
@@ -300,7 +325,10 @@ final class Prober {
             context.flapDamper.onConfirmedUnreachable(probe.target.name());
         // A failed member is expected to be silent, so that says nothing about this node's health.
         if (isReconnect(probe.purpose)) return;
-        boolean inconclusive = !probe.refused && !context.health.maySuspect(probe.requestedNanos);
+        // In an overload acks are late too, unless all nacks came in time.
+        boolean mayBeLate =
+                context.health.isOverloaded() && missingNacks > 0 && context.table.live() > LocalHealth.SMALL_CLUSTER;
+        boolean inconclusive = !probe.refused && (mayBeLate || !context.health.maySuspect(probe.requestedNanos));
         if (inconclusive) context.health.markDegraded();
         // The member refuted, moved or restarted meanwhile, so this probe proves nothing about its current state.
         if (state.row < 0
@@ -327,8 +355,10 @@ final class Prober {
     void onPause() {
         for (Probe probe : probes.values()) {
             if (probe.state.phiAccrual != null) probe.state.phiAccrual.onPause(context.nowNanos);
-            if (!probe.timeoutRestarted)
-                context.timers.set(new Timer.ProbeTimeout(probe.sequence), context.nowNanos + timeout(probe.state));
+            Timer timer = new Timer.ProbeTimeout(probe.sequence);
+            long dueNanos = context.nowNanos + timeout(probe.state);
+            if (!probe.timeoutRestarted && dueNanos > context.timers.deadlineNanos(timer))
+                context.timers.set(timer, dueNanos);
             probe.timeoutRestarted = true;
         }
     }
@@ -344,6 +374,7 @@ final class Prober {
             return;
         }
         Probe probe = probes.get(ack.sequence());
+        if (probe == null ? ack.sequence() < SEQUENCES : probe.udpTimedOut) context.health.onDelay();
         if (probe == null) return;
         ProbeType type = ackType(probe, from);
         if (type == null) return;

@@ -185,7 +185,7 @@ final class SeedList {
         }
         int backoffShift = Math.min(seed.attempts++ - FAST_ATTEMPTS, maxShift);
         long backoff = backoffShift < 0
-                ? context.settings.seedRetryNanos() / 4
+                ? context.health.backOff(context.settings.seedRetryNanos() / 4)
                 : context.settings.seedRetryNanos() << backoffShift;
         context.timers.set(new Timer.SeedDue(index), context.nowNanos + context.jittered(backoff));
     }

@@ -20,6 +20,10 @@ final class Suspicion {
      * needs a final probe.
      */
     boolean deferred;
+    /** How often this node has left the final probe to others. */
+    int skippedChecks;
+    /** Whether the member is one of many that became unreachable at once, and nothing points to an overload. */
+    boolean isPartOfOutage;
 
     private final List<String> reporters = new ArrayList<>();
 

@@ -31,6 +31,7 @@ final class SuspicionTracker {
     private static final int FLAKY_WINDOW_INTERVALS = 30;
     private static final int FLAKY_REPORTERS = 4; // distinct reporters, each in a separate suspicion
     private static final int FLAKY_MIN_MEMBERS = 8; // in smaller clusters reporters are not independent
+    private static final int SKIPPED_CHECK_INTERVALS = 4;
     private static final int MAX_RECENT = 1 << 16;
     private static final int BUSY_GRACE_INTERVALS = 5; // minimum time for an overloaded process to refute
 
@@ -228,13 +229,29 @@ final class SuspicionTracker {
         // A single reporter may be the faulty one, and the suspect may not know of the suspicion: probe it first.
         if (delay > 0 || suspicion.confirmers().isEmpty() || !suspicion.unreachable) suspicion.deferred = true;
         if (delay > 0) scheduleCheck(state, delay);
-        else if (suspicion.deferred) prober.probe(state, Prober.Purpose.FINAL_CHECK);
-        else declareFailed(state, suspicion, "suspicion timed out");
+        else if (!suspicion.deferred) declareFailed(state, suspicion, "suspicion timed out");
+        else if (!takesFinalCheck(suspicion)) {
+            suspicion.skippedChecks++;
+            // Long enough for another node's probe to fail, and for its declaration to spread.
+            scheduleCheck(state, context.jittered(SKIPPED_CHECK_INTERVALS * context.settings.probeIntervalNanos()));
+        } else if (!prober.probe(state, Prober.Purpose.FINAL_CHECK)) postpone(state);
     }
 
-    /** Checks a deferred suspicion again after about one probe interval. */
+    /**
+     * Decides whether this node probes a suspect now or leaves that to others. If all did, a member that is merely busy
+     * would get N probes and never catch up. Those that have probed it before do, and a few more at random: four times
+     * as many in each round, in case no declaration convinces the others.
+     */
+    private boolean takesFinalCheck(Suspicion suspicion) {
+        int live = context.table.live();
+        if (!suspicion.observations.isEmpty() || suspicion.isPartOfOutage || live <= LocalHealth.SMALL_CLUSTER)
+            return true;
+        return context.random.nextInt(live) < 2L << 2 * suspicion.skippedChecks;
+    }
+
+    /** Checks a deferred suspicion again after about one probe interval, or later if this node is overloaded. */
     void postpone(MemberState state) {
-        scheduleCheck(state, context.jittered(context.settings.probeIntervalNanos()));
+        scheduleCheck(state, context.health.backOff(context.jittered(context.settings.probeIntervalNanos())));
     }
 
     /** Handles the failed final probe of a deferred suspicion. */
@@ -402,7 +419,9 @@ final class SuspicionTracker {
         if (!context.health.isSelfPreserving() || countRecent() > 0) return;
         int deferred = 0;
         for (MemberState state : context.table.states(Status.SUSPECT)) {
-            if (state.suspicion == null || !state.suspicion.deferred) continue;
+            if (state.suspicion == null) continue;
+            state.suspicion.isPartOfOutage = context.health.busyGraceNanos() == 0 && !context.health.isOverloaded();
+            if (!state.suspicion.deferred) continue;
             deferred++;
             scheduleCheck(
                     state,

@@ -807,9 +807,44 @@ class MembershipTest {
         assertThat(events(all, MembershipEvent.Paused.class))
                 .containsExactly(new MembershipEvent.Paused(30 * SECOND, 8));
         assertThat(kinds(all)).doesNotContain(Kind.FAILED);
-        assertThat(node.self().incarnation())
-                .as("a new incarnation preempts a failure declaration")
-                .isOne();
+    }
+
+    @Test
+    void afterAPauseANodeAsksWhetherItWasSuspectedAndRefutesOnlyThen() {
+        addMembers(1, 2, 3, 4, 5);
+        now += 2 * SECOND;
+        Message own = new Message.MemberRecord(node.self());
+        assertThat(handle(new Input.Paused(2 * SECOND)))
+                .filteredOn(effect ->
+                        effect instanceof Effect.Send send && send.message().equals(own))
+                .hasSize(3);
+        assertThat(node.self().incarnation()).isZero();
+        int score = node.localHealth();
+        receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, 0)));
+        assertThat(node.self().incarnation()).isOne();
+        assertThat(node.localHealth()).as("the pause has been counted").isEqualTo(score);
+    }
+
+    @Test
+    void anAckThatWaitedInTheSocketBufferIsSeenBeforeItsTimeout() {
+        addMembers(1);
+        Message.Ping ping = null;
+        while (ping == null)
+            for (Effect effect : runUntil(now + MS))
+                if (effect instanceof Effect.Send send && send.message() instanceof Message.Ping sent) ping = sent;
+        now += SECOND;
+        List<Effect> all = new ArrayList<>(receive(1, new Message.Nack(0)));
+        all.addAll(receive(1, new Message.Ack(ping.sequence(), 0)));
+        all.addAll(handle(new Input.Tick()));
+        assertThat(all).noneMatch(Effect.SendByStream.class::isInstance);
+    }
+
+    @Test
+    void requestsForConfirmationOpenABoundedNumberOfConnections() {
+        List<Effect> all = new ArrayList<>();
+        for (int i = 1; i <= 200; i++) addMembers(i);
+        for (int i = 2; i <= 200; i++) all.addAll(receive(1, new Message.ConfirmRequest("n" + i, 1000, 0)));
+        assertThat(all).filteredOn(Effect.SendByStream.class::isInstance).hasSizeBetween(1, 32);
     }
 
     @Test

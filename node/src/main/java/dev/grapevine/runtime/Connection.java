@@ -64,7 +64,10 @@ final class Connection implements LoopHandler {
         long idleNanos = transport.runner().settings().streamIdleNanos;
         if (detached) {
             discard();
-        } else if (connecting || nowNanos - lastActivityNanos >= idleNanos) {
+        } else if (connecting) {
+            finishConnect(); // a busy loop may not have seen yet that it succeeded
+            if (connecting && channel.isOpen()) fail(CloseReason.TIMED_OUT);
+        } else if (nowNanos - lastActivityNanos >= idleNanos) {
             fail(CloseReason.TIMED_OUT);
         } else {
             loop.deadlines().set(alarm, lastActivityNanos + idleNanos);

@@ -44,6 +44,7 @@ final class MachineRunner implements LoopHandler {
     private long reportedNanos; // pauses are reported up to this time
     private long reportedPauseNanos; // the event loop's total pause time already reported
     private long backoffUntilNanos = Long.MIN_VALUE; // backoff after an exception: no tick before this time
+    private long tickNanos = Long.MAX_VALUE; // when the next tick is due
     private long lastCommandId;
     private boolean open = true;
 
@@ -100,9 +101,6 @@ final class MachineRunner implements LoopHandler {
 
     @Override
     public void onDeadline(long nowNanos) {
-        reportLoopPauses(nowNanos);
-        long late = nowNanos - Math.max(alarm.atNanos(), reportedNanos);
-        if (late > loop.pauseNanos()) reportPause(late, nowNanos);
         deliver(new Input.Tick());
     }
 
@@ -115,17 +113,22 @@ final class MachineRunner implements LoopHandler {
         handle(new Input.Paused(nanos), nowNanos);
     }
 
-    private void reportLoopPauses(long nowNanos) {
+    /**
+     * Reports the event loop's pauses, and the time by which this machine's tick is overdue. Any input may be the first
+     * after such a delay: on a saturated loop, packets get their turn long before ticks.
+     */
+    private void reportPauses(long nowNanos) {
         long pause = loop.totalPauseNanos() - reportedPauseNanos;
-        if (pause == 0) return;
         reportedPauseNanos += pause;
-        reportPause(pause, nowNanos);
+        if (pause > 0) reportPause(pause, nowNanos);
+        long dueNanos = Math.max(tickNanos, reportedNanos);
+        if (dueNanos < nowNanos - loop.pauseNanos()) reportPause(nowNanos - dueNanos, nowNanos);
     }
 
     void deliver(Input input) {
         if (!open) return;
         long now = loop.nowNanos();
-        reportLoopPauses(now);
+        reportPauses(now);
         readWallClock(now);
         handle(input, now);
         schedule();
@@ -214,7 +217,8 @@ final class MachineRunner implements LoopHandler {
         if (!open) return;
         long next = machine.nextDeadlineNanos();
         long at = next >= Long.MAX_VALUE - startNanos ? Long.MAX_VALUE : startNanos + next;
-        loop.deadlines().set(alarm, at == Long.MAX_VALUE ? at : Math.max(at, backoffUntilNanos));
+        tickNanos = Math.max(at, backoffUntilNanos);
+        loop.deadlines().set(alarm, tickNanos);
     }
 
     private void perform(Effect effect) {

@@ -27,8 +27,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -150,10 +156,8 @@ public final class DemoCommand implements Callable<Integer> {
         double joinMillis = join(cluster);
         printLine(nodeCount == 1 ? "1 node is up" : nodeCount + " nodes know each other");
         printLine(Output.bold("Node 0 starts the gossip..."));
-        long datagrams = sum("udp_packets_out");
-        long bytes = sum("udp_bytes_out") + sum("tcp_bytes_out");
-        long payloads = sum("rumor_payloads_in");
-        try (Progress bar = output.progress("informed", nodeCount)) {
+        Map<String, Long> before = totalMetrics();
+        try (Progress bar = output.progress("informed", nodeCount).withLogLines()) {
             synchronized (this) {
                 progress = bar;
                 startNanos = System.nanoTime();
@@ -168,9 +172,11 @@ public final class DemoCommand implements Callable<Integer> {
         if (informed() == nodeCount - killCount)
             printLine(Output.green(
                     killCount == 0 ? "All nodes received the gossip!" : "All live nodes received the gossip!"));
-        datagrams = sum("udp_packets_out") - datagrams;
-        bytes = sum("udp_bytes_out") + sum("tcp_bytes_out") - bytes;
-        payloads = sum("rumor_payloads_in") - payloads;
+        Map<String, Long> after = totalMetrics();
+        ToLongFunction<String> growth = name -> after.getOrDefault(name, 0L) - before.getOrDefault(name, 0L);
+        long datagrams = growth.applyAsLong("udp_packets_out");
+        long bytes = growth.applyAsLong("udp_bytes_out") + growth.applyAsLong("tcp_bytes_out");
+        long payloads = growth.applyAsLong("rumor_payloads_in");
         await(() -> detected() == killCount, DETECTION_TIMEOUT);
         return result(joinMillis, datagrams, bytes, payloads);
     }
@@ -178,21 +184,30 @@ public final class DemoCommand implements Callable<Integer> {
     /** Starts the nodes and waits until each knows all others. Returns the elapsed milliseconds. */
     private double join(LoopbackCluster cluster) throws IOException, InterruptedException {
         long joinStartNanos = System.nanoTime();
-        try (Progress joining = output.progress("joining", nodeCount)) {
-            for (int i = 0; i < nodeCount; i++) start(i, cluster);
-            // Every node must learn of every other, so the work is quadratic.
-            Duration timeout = Duration.ofMinutes(2).plusSeconds((long) nodeCount * nodeCount / 2_000);
-            for (Grapevine node : nodes) {
-                long remainingNanos = Math.max(0, timeout.toNanos() - (System.nanoTime() - joinStartNanos));
-                node.awaitMembers(nodes.size(), Duration.ofNanos(remainingNanos));
-                joining.step();
+        try (Progress starting = output.progress("started", nodeCount).withLogLines()) {
+            for (int i = 0; i < nodeCount; i++) {
+                start(i, cluster);
+                starting.step();
             }
         }
+        awaitAllMembers();
         for (int i = 0; i < nodes.size(); i++) {
             int node = i;
             nodes.get(i).listen(event -> onEvent(node, event, cluster));
         }
         return millisSince(joinStartNanos);
+    }
+
+    /** Waits for all nodes at once, so that the progress shown does not stall at the slowest. */
+    private void awaitAllMembers() throws InterruptedException {
+        // Every node must learn of every other, so the work is quadratic.
+        Duration timeout = Duration.ofMinutes(2).plusSeconds((long) nodeCount * nodeCount / 2_000);
+        try (Progress joining = output.progress("joined", nodeCount).withLogLines()) {
+            onEveryNode(node -> {
+                node.awaitMembers(nodeCount, timeout);
+                joining.step();
+            });
+        }
     }
 
     private void start(int index, LoopbackCluster cluster) throws IOException {
@@ -336,10 +351,22 @@ public final class DemoCommand implements Callable<Integer> {
                 .mean();
     }
 
-    private long sum(String counter) {
-        long sum = 0;
-        for (Grapevine node : nodes) sum += node.metrics().getOrDefault(counter, 0L);
-        return sum;
+    /** Sums the metrics of all nodes. They are read concurrently, because each read waits for a busy event loop. */
+    private Map<String, Long> totalMetrics() throws InterruptedException {
+        Map<String, Long> total = new ConcurrentHashMap<>();
+        onEveryNode(node -> node.metrics().forEach((name, value) -> total.merge(name, value, Long::sum)));
+        return total;
+    }
+
+    /** Runs a blocking action for all nodes at once, and waits for them. */
+    private void onEveryNode(Consumer<Grapevine> action) throws InterruptedException {
+        List<Callable<Object>> tasks = new ArrayList<>();
+        for (Grapevine node : nodes) tasks.add(Executors.callable(() -> action.accept(node)));
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Future<Object> task : threads.invokeAll(tasks))
+                if (task.state() == Future.State.FAILED)
+                    throw new IllegalStateException(task.exceptionNow().getMessage(), task.exceptionNow());
+        }
     }
 
     private static double millisSince(long nanos) {

@@ -1,21 +1,31 @@
 package dev.grapevine.cli.output;
 
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import me.tongfei.progressbar.DelegatingProgressBarConsumer;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
-/** A progress bar on a terminal. Prints nothing elsewhere. */
+/** A progress bar on a terminal. Elsewhere it prints nothing, unless {@link #withLogLines} was called. Thread-safe. */
 public final class Progress implements AutoCloseable {
     private static final int MAX_WIDTH = 78;
     private static final int REFRESH_MILLIS = 50;
+    private static final int LOG_SECONDS = 2;
 
     private final Screen screen;
+    private final String task;
+    private final long total;
+    private final AtomicLong completed = new AtomicLong();
+    private final CountDownLatch closed = new CountDownLatch(1);
     private final @Nullable ProgressBar bar;
 
     Progress(Screen screen, String task, long total) {
         this.screen = screen;
+        this.task = task;
+        this.total = total;
         this.bar = screen.hasBar() && total > 0
                 ? new ProgressBarBuilder()
                         .setTaskName(task)
@@ -28,13 +38,30 @@ public final class Progress implements AutoCloseable {
                 : null;
     }
 
+    /** Prints a line on stderr every two seconds if that is no terminal, so that a log shows signs of life. */
+    public Progress withLogLines() {
+        if (bar == null) Thread.startVirtualThread(this::log);
+        return this;
+    }
+
+    private void log() {
+        try {
+            while (!closed.await(LOG_SECONDS, TimeUnit.SECONDS))
+                screen.errorLine(task + ": " + completed.get() + " of " + total);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     /** Sets the amount of completed work. */
     public void stepTo(long done) {
+        completed.set(done);
         if (bar != null) bar.stepTo(done);
     }
 
     /** Counts one more completed step. */
     public void step() {
+        completed.incrementAndGet();
         if (bar != null) bar.step();
     }
 
@@ -46,6 +73,7 @@ public final class Progress implements AutoCloseable {
     /** Removes the bar. */
     @Override
     public void close() {
+        closed.countDown();
         if (bar == null) return;
         bar.close();
         screen.bar("");

@@ -79,6 +79,12 @@ final class Screen {
         }
     }
 
+    /** Prints a line on stderr, which must have no bar. */
+    synchronized void errorLine(String text) {
+        err.println(text);
+        err.flush();
+    }
+
     /** Replaces the progress bar; an empty string removes it. */
     synchronized void bar(String text) {
         if (!bar) return;
