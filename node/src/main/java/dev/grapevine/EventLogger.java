@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.MembershipEvent.Isolated;
@@ -12,10 +13,12 @@ import dev.grapevine.membership.MembershipEvent.Rejoined;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationEnded;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationStarted;
 import dev.grapevine.transport.PacketsRejected;
+import dev.grapevine.stack.NodeEvent.LagChanged;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.TransportSettings;
 import java.util.ArrayList;
@@ -37,6 +40,7 @@ import org.slf4j.event.Level;
 final class EventLogger {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long WINDOW_NANOS = 1_000_000_000;
+    private static final long PATH_INTERVAL_NANOS = 10_000_000_000L;
     private static final int MAX_LINES_PER_WINDOW = 20;
     private static final int MAX_NAMES_PER_LINE = 5;
 
@@ -49,6 +53,9 @@ final class EventLogger {
     private final AtomicBoolean writing = new AtomicBoolean();
     private final List<String> joined = new ArrayList<>();
     private long windowNanos = System.nanoTime();
+    private List<PathStatus> loggedPaths = List.of();
+    private List<Reason> loggedPathReasons = List.of();
+    private long pathsLoggedNanos = windowNanos - PATH_INTERVAL_NANOS;
     private int written;
     private int suppressed;
 
@@ -83,6 +90,10 @@ final class EventLogger {
         FlightEvents.record(self, event);
         switch (event) {
             case MemberChanged change -> onMemberChanged(change);
+            case LagChanged(boolean isLagging, long stalenessNanos) -> {
+                if (isLagging) warn(HealthReasons.lagging(stalenessNanos));
+                else write(Level.INFO, "replicated state is current again");
+            }
             case Isolated isolated ->
                 write(
                         Level.WARN,
@@ -137,6 +148,31 @@ final class EventLogger {
                                 + " and may have missed topic messages that are no longer tracked");
             default -> {}
         }
+    }
+
+    void warn(Reason reason) {
+        write(Level.WARN, reason.message());
+    }
+
+    /**
+     * Logs the changes of the degraded paths. A firewall affects all peers, and they are tested one by one, so this writes
+     * one line per kind of fault, at most every ten seconds.
+     */
+    @SuppressWarnings("ReferenceEquality") // called after every input, mostly with the same list
+    void onPaths(List<PathStatus> degraded) {
+        if (degraded == loggedPaths || System.nanoTime() - pathsLoggedNanos < PATH_INTERVAL_NANOS) return;
+        loggedPaths = degraded;
+        List<Reason> reasons = HealthReasons.of(degraded);
+        if (reasons.equals(loggedPathReasons)) return;
+        pathsLoggedNanos = System.nanoTime();
+        for (Reason reason : reasons) if (!loggedPathReasons.contains(reason)) warn(reason);
+        for (Reason before : loggedPathReasons)
+            if (reasons.stream().noneMatch(reason -> reason.kind() == before.kind()))
+                write(
+                        Level.INFO,
+                        "no longer observed: "
+                                + before.message().substring(0, before.message().lastIndexOf(": ")));
+        loggedPathReasons = reasons;
     }
 
     private static String message(PacketsRejected rejected) {

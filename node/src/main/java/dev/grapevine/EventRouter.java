@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class EventRouter implements MachineObserver {
     private final NodeMachine machine;
     private final ListenerRegistry listeners;
+    private final HealthMonitor health;
     private final @Nullable Consumer<? super Event> store;
     private final @Nullable EventLogger logger;
     private final List<Event> early = new ArrayList<>(); // buffered until the internal handler is set; guarded by this
@@ -29,10 +30,12 @@ final class EventRouter implements MachineObserver {
     EventRouter(
             NodeMachine machine,
             ListenerRegistry listeners,
+            HealthMonitor health,
             @Nullable Consumer<? super Event> store,
             @Nullable EventLogger logger) {
         this.machine = machine;
         this.listeners = listeners;
+        this.health = health;
         this.store = store;
         this.logger = logger;
         this.version = machine.membership().version();
@@ -57,6 +60,7 @@ final class EventRouter implements MachineObserver {
     @Override
     public boolean wants(Event event) {
         if (store != null) store.accept(event);
+        health.onEvent(event);
         if (logger != null) logger.onEvent(event);
         boolean isInternal =
                 event instanceof RequestReceived || event instanceof InspectionRequested || event instanceof RingEvent;
@@ -69,11 +73,19 @@ final class EventRouter implements MachineObserver {
     public boolean afterInput() {
         long now = machine.membership().version();
         int alive = machine.membership().liveMembers();
-        if (logger != null) logger.afterInput();
+        health.afterInput();
+        if (logger != null) {
+            logger.onPaths(health.degradedPaths());
+            logger.afterInput();
+        }
         if (now == version && alive == live) return false;
         version = now;
         live = alive;
         return true;
+    }
+
+    HealthMonitor health() {
+        return health;
     }
 
     long version() {

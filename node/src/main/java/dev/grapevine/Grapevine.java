@@ -219,7 +219,10 @@ public final class Grapevine implements AutoCloseable {
             throw new ClusterTimeoutException(
                     name + " timed out after " + timeout.toMillis() + " ms waiting for "
                             + count + " live members; it sees " + router.live()
-                            + nameConflict().map(conflict -> ": " + conflict).orElse(""),
+                            + health().reasons().stream()
+                                    .findFirst()
+                                    .map(reason -> ": " + reason.message())
+                                    .orElse(""),
                     failedMembers());
         }
     }
@@ -231,10 +234,12 @@ public final class Grapevine implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns a description of the name conflict that keeps this node out of the cluster; empty if there is none. */
-    public Optional<String> nameConflict() {
-        return driver.read(() -> Optional.ofNullable(machine.membership().conflictingMember())
-                .map(holder -> "the name " + name + " is already in use by the node at " + holder.address()));
+    /**
+     * Returns how well this node works, with the reasons and remedies if it is degraded. Cheap enough to call for every
+     * request: it does not block, and does not wait for the event loop.
+     */
+    public NodeHealth health() {
+        return router.health().health(driver.machineNanos(), isClosed());
     }
 
     /**
@@ -488,6 +493,7 @@ public final class Grapevine implements AutoCloseable {
     public Map<String, Long> metrics() {
         Map<String, Long> metrics = driver.metrics();
         listeners.addTo(metrics);
+        NodeMetrics.collectHealth(health(), metrics);
         return driver.read(() -> {
             NodeMetrics.collect(machine, metrics);
             return metrics;

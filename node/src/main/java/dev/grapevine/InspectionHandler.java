@@ -53,7 +53,15 @@ final class InspectionHandler {
                 .orElse(node.address())
                 .toString();
         return new InspectionReport(
-                node.name(), address, node.nameConflict().orElse(null), all.size(), selected, node.metrics());
+                node.name(),
+                address,
+                node.health()
+                        .reason(NodeHealth.Kind.NAME_CONFLICT)
+                        .map(NodeHealth.Reason::message)
+                        .orElse(null),
+                all.size(),
+                selected,
+                node.metrics());
     }
 
     private InspectionReport.MemberInfo describe(Member member, boolean allEvidence) {

@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import java.lang.management.ManagementFactory;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,8 +45,13 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
     }
 
     @Override
-    public String getNameConflict() {
-        return node.nameConflict().orElse("");
+    public String getHealth() {
+        return node.health().status().name();
+    }
+
+    @Override
+    public List<String> getHealthReasons() {
+        return node.health().reasons().stream().map(NodeHealth.Reason::message).toList();
     }
 
     @Override

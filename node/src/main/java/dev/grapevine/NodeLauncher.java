@@ -127,12 +127,16 @@ final class NodeLauncher {
             EventLogger logger = binding.isSimulated() ? null : new EventLogger(config.name);
             ListenerRegistry listeners =
                     new ListenerRegistry(config.name, settings.protocols().bufferBytes());
-            EventRouter router = new EventRouter(machine, listeners, store == null ? null : store::onEvent, logger);
+            HealthMonitor health = new HealthMonitor(machine, () -> lookup == null ? null : lookup.unresolvedName());
+            EventRouter router =
+                    new EventRouter(machine, listeners, health, store == null ? null : store::onEvent, logger);
             if (config.recording != null)
                 recorder = Recorder.open(config.recording, NodeMachine.KIND, config.name, randomSeed, settings);
             Machine hosted = recorder == null ? machine : recorder.wrap(machine);
             if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store);
             if (logger != null) logger.started(binding.address(), settings);
+            String unresolved = lookup == null ? null : lookup.unresolvedName();
+            if (logger != null && unresolved != null) logger.warn(HealthReasons.unresolved(unresolved));
             driver = binding.run(hosted, driverSettings(), router);
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import java.util.List;
 import java.util.Map;
 
 /** The JMX view of a node; see {@link Grapevine#publishMBean}. */
@@ -13,8 +14,11 @@ public interface NodeMXBean {
     /** Returns the status of every known member, by name. */
     Map<String, String> getMembers();
 
-    /** Returns the name conflict that keeps the node out of the cluster; empty if there is none. */
-    String getNameConflict();
+    /** Returns the name of the {@link NodeHealth#status}. */
+    String getHealth();
+
+    /** Returns the message of each of the {@link NodeHealth#reasons}. */
+    List<String> getHealthReasons();
 
     /** Returns {@link Grapevine#metrics}. */
     Map<String, Long> getMetrics();

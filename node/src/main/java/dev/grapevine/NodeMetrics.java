@@ -30,6 +30,16 @@ final class NodeMetrics {
             metrics.put("bad_packets_" + lowercase(reason), machine.badPackets(reason));
     }
 
+    /** Adds one gauge per kind of reason: 0 if it does not apply, else the number of peers affected, or 1. */
+    static void collectHealth(NodeHealth health, Map<String, Long> metrics) {
+        metrics.put("state_staleness_millis", health.staleness().toMillis());
+        for (NodeHealth.Kind kind : NodeHealth.Kind.values()) metrics.put("unhealthy_" + lowercase(kind), 0L);
+        for (NodeHealth.Reason reason : health.reasons())
+            metrics.put(
+                    "unhealthy_" + lowercase(reason.kind()),
+                    Math.max(1L, reason.members().size()));
+    }
+
     static void collectTopics(TopicProtocol.Metrics topics, Map<String, Long> metrics) {
         metrics.put("topic_messages_published", topics.published());
         metrics.put("topic_messages_delivered", topics.delivered());

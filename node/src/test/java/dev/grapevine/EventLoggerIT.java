@@ -13,9 +13,13 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.runtime.DatagramFilter;
 import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.transport.PacketsRejected;
+import dev.grapevine.stack.NodeEvent.LagChanged;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.Reachability;
 import dev.grapevine.wire.MalformedPacketException.Reason;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -62,6 +66,20 @@ class EventLoggerIT {
                 .kill();
         assertThat(next()).startsWith("INFO listening on").endsWith("encrypted");
         assertThat(next()).startsWith("WARN encryption mode prefer: this node accepts plaintext");
+    }
+
+    @Test
+    void aFaultOfManyPathsIsOneLineWithItsRemedy() throws Exception {
+        List<PathStatus> paths = new ArrayList<>();
+        for (String member : List.of("c", "b"))
+            paths.add(new PathStatus(member, PEER, Reachability.BLOCKED, Reachability.WORKS, 1_200, false, null));
+        logger.onPaths(List.copyOf(paths));
+        logger.onPaths(List.of(paths.getFirst())); // too soon
+        logger.onEvent(new LagChanged(true, 5_000_000_000L));
+        assertThat(next())
+                .isEqualTo(
+                        "WARN UDP to b (127.0.0.1:7946), c (127.0.0.1:7946) is blocked: open the port for UDP, or set transport to tcp");
+        assertThat(next()).startsWith("WARN replicated state was last known to be current 5.0 s ago: check");
     }
 
     @Test

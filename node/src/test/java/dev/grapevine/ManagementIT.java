@@ -30,6 +30,8 @@ class ManagementIT {
             Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port());
             a.awaitMembers(2, Duration.ofSeconds(30));
             assertThat(server.getAttribute(name, "LiveMembers")).isEqualTo(2);
+            assertThat(server.getAttribute(name, "Health")).isEqualTo("HEALTHY");
+            assertThat((String[]) server.getAttribute(name, "HealthReasons")).isEmpty();
             assertThat(((TabularData) server.getAttribute(name, "Members")).size())
                     .isEqualTo(2);
             assertThat((String) server.invoke(name, "why", new Object[] {"b"}, new String[] {String.class.getName()}))

@@ -54,6 +54,22 @@ class TransportSettingsIT {
     }
 
     @Test
+    void aNodeStartsAlthoughItsAdvertisedNameDoesNotResolve() {
+        try (Grapevine node = Grapevine.builder("a")
+                .advertise("no-such-host.invalid")
+                .allowPlaintext()
+                .start()) {
+            assertThat(node.health()
+                            .reason(NodeHealth.Kind.ADDRESS_UNRESOLVED)
+                            .orElseThrow()
+                            .message())
+                    .contains("no-such-host.invalid");
+        }
+        assertThatThrownBy(Grapevine.builder("a").advertise("no-such-host.invalid")::start)
+                .hasMessageContaining("needs an encryptionKey");
+    }
+
+    @Test
     void anEncryptionModeNeedsAKey() {
         assertThatThrownBy(() -> Grapevine.builder("a")
                         .encryptionMode(EncryptionMode.PREFER)

@@ -24,6 +24,7 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -62,9 +63,12 @@ public final class Agent implements AutoCloseable {
         InetSocketAddress dns = address(settings, "dns.address", 8600);
         String token = settings.getString("http.token");
         if (http != null) AuthFilter.checkProtected(http, token, settings.getBoolean("http.open"));
+        // Checked before the node starts, so that an agent that will exit does not join.
+        Duration maxStale = settings.getDuration("max-stale");
+        validatedServices(settings, settings.getBoolean("checks.scripts"));
         Agent agent = new Agent(startNode(settings));
         try {
-            agent.open(settings, http, dns, token.isEmpty() ? null : token);
+            agent.open(settings, http, dns, token.isEmpty() ? null : token, maxStale);
             return agent;
         } catch (IOException e) {
             agent.close();
@@ -137,12 +141,13 @@ public final class Agent implements AutoCloseable {
             Settings settings,
             @Nullable InetSocketAddress httpAddress,
             @Nullable InetSocketAddress dnsAddress,
-            @Nullable String token)
+            @Nullable String token,
+            Duration maxStale)
             throws IOException {
         String directory = settings.getString("data-directory");
         if (!directory.isEmpty()) Files.createDirectories(Path.of(directory));
-        Catalog catalog =
-                new Catalog(node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"));
+        Catalog catalog = new Catalog(
+                node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"), maxStale);
         LocalServices local = new LocalServices(
                 node.services(),
                 settings.getBoolean("checks.scripts"),
@@ -199,16 +204,26 @@ public final class Agent implements AutoCloseable {
      */
     public synchronized void reload(Settings settings) {
         LocalServices local = Objects.requireNonNull(services);
+        List<Registration> configured = validatedServices(settings, local.allowsScripts());
+        List<String> ids = configured.stream().map(Registration::serviceId).toList();
+        try {
+            node.setTags(settings.tags()); // the last step that can reject its input
+            for (String previousId : configuredServiceIds) if (!ids.contains(previousId)) local.deregister(previousId);
+            configuredServiceIds = ids;
+            for (Registration registration : configured) local.register(registration, false);
+        } catch (HttpException e) {
+            throw new IllegalArgumentException("services: " + e.getMessage(), e);
+        }
+    }
+
+    private static List<Registration> validatedServices(Settings settings, boolean allowScripts) {
         try {
             List<Registration> configured = settings.services();
             List<String> ids = configured.stream().map(Registration::serviceId).toList();
             if (ids.stream().distinct().count() < ids.size())
                 throw new HttpException(400, "duplicate ID (it defaults to the Name): " + ids);
-            for (Registration registration : configured) local.validate(registration);
-            node.setTags(settings.tags()); // the last step that can reject its input
-            for (String previousId : configuredServiceIds) if (!ids.contains(previousId)) local.deregister(previousId);
-            configuredServiceIds = ids;
-            for (Registration registration : configured) local.register(registration, false);
+            for (Registration registration : configured) LocalServices.validate(registration, allowScripts);
+            return configured;
         } catch (HttpException e) {
             throw new IllegalArgumentException("services: " + e.getMessage(), e);
         }

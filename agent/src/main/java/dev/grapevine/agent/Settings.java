@@ -9,8 +9,10 @@ import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
 import dev.grapevine.agent.health.Registration;
 import dev.grapevine.agent.http.Json;
+import dev.grapevine.core.GoDuration;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -52,6 +54,7 @@ public final class Settings {
               ttl = 0                    # seconds that clients may cache an answer
             }
             keep-health-when-isolated = false # while no member is reachable, serve the last known health
+            max-stale = 15s      # how long state may lag before reads without ?stale, and DNS, fail
             checks.scripts = false       # let health checks run programs
             services = []                # services of this host, with Consul's names for their fields
             """;
@@ -161,6 +164,17 @@ public final class Settings {
         }
         throw new IllegalArgumentException(
                 name + " = " + getString(name) + " is not one of " + String.join(", ", choices));
+    }
+
+    /** @throws IllegalArgumentException if the setting is not a duration in Go's syntax */
+    Duration getDuration(String name) {
+        try {
+            long nanos = GoDuration.parse(getString(name));
+            if (nanos >= 0) return Duration.ofNanos(nanos);
+        } catch (IllegalArgumentException e) {
+            // reported below
+        }
+        throw new IllegalArgumentException(name + " = " + getString(name) + " is not a duration such as 15s or 1m30s");
     }
 
     List<String> getList(String name) {

@@ -110,6 +110,11 @@ public record Member(
         return status == Status.ALIVE || status == Status.SUSPECT;
     }
 
+    /** Returns {@link #address}, followed by the {@link #alternateAddress} if there is one. */
+    public List<Address> addresses() {
+        return alternateAddress == null ? List.of(address) : List.of(address, alternateAddress);
+    }
+
     /** Returns whether {@code other} is this member's address or its alternate address. */
     public boolean hasAddress(Address other) {
         return other.equals(address) || other.equals(alternateAddress);

@@ -7,6 +7,9 @@ import java.util.List;
 
 /** Events of a node besides {@link dev.grapevine.membership.MembershipEvent}. */
 public sealed interface NodeEvent extends Event {
+    /** This node has live peers, and its state has begun to lag or has caught up; see {@link StalenessTracker}. */
+    record LagChanged(boolean isLagging, long stalenessNanos) implements NodeEvent {}
+
     /**
      * An {@link Inspection} request arrived. {@link NodeCommand.RespondToInspection} responds to it.
      *

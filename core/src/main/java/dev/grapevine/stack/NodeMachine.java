@@ -409,6 +409,8 @@ public final class NodeMachine implements Machine {
             case Membership.Effect.Resolve(String host, int port) ->
                 context.effects.add(new Effect.Resolve(host, port));
             case Membership.Effect.DigestMismatch(Address peer) -> protocols.onDigestMismatch(peer, context);
+            case Membership.Effect.DigestCompared(Address peer, boolean isEqual, long sentNanos) ->
+                protocols.onDigestCompared(new StalenessTracker.DigestCompared(peer, isEqual, sentNanos), context);
             case Membership.Effect.RttMeasured(Member member, long elapsedNanos) ->
                 protocols.onRttMeasured(member, transport.onRoundTrip(member.address(), elapsedNanos), context);
             case Membership.Effect.LeaveDone() -> {
@@ -567,6 +569,11 @@ public final class NodeMachine implements Machine {
     /** Returns the replicated state of this node. */
     public StateReplica state() {
         return protocols.get(StateReplica.class);
+    }
+
+    /** Returns what tracks how current that state is. */
+    public StalenessTracker staleness() {
+        return protocols.get(StalenessTracker.class);
     }
 
     /** Returns the message bytes sent, by protocol name, excluding headers, encryption overhead and retransmissions. */

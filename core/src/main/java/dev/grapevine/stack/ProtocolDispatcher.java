@@ -168,6 +168,7 @@ final class ProtocolDispatcher {
     private final Runner<CoordinateMessage, CoordinateCommand> coordinates;
     private final Runner<TreeBroadcast.Message, TreeBroadcast.Broadcast> broadcast;
     private final Runner<SyncMessage, SyncCommand> sync;
+    private final Runner<StalenessMessage, StalenessTracker.DigestCompared> staleness;
     private final @Nullable Runner<?, ?>[] byNumber = new Runner<?, ?>[NUMBER_LIMIT - FIRST_NUMBER];
     private final RandomGenerator samplingRandom;
     private long nowNanos; // of the latest input
@@ -221,6 +222,13 @@ final class ProtocolDispatcher {
                 body -> TreeBroadcast.Message.decode(body, this::decode),
                 new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null || settings.transport().encryption() != EncryptionMode.REQUIRE));
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
+        staleness = new Runner<>(
+                "staleness",
+                41,
+                StalenessMessage.class,
+                StalenessTracker.DigestCompared.class,
+                StalenessMessage::decode,
+                new StalenessTracker(state, settings.membership()));
         SortedMap<Integer, Drainable> drainables = new TreeMap<>();
         drain = new Drain(drainables, initialSync);
         samplingRandom = random.split();
@@ -254,7 +262,8 @@ final class ProtocolDispatcher {
             this.state,
             broadcast,
             sync,
-            rings
+            rings,
+            staleness
         };
         for (Runner<?, ?> runner : runners) byNumber[runner.number - FIRST_NUMBER] = runner;
         for (Runner<?, ?> runner : runners)
@@ -349,13 +358,18 @@ final class ProtocolDispatcher {
         // Joins are by far the most frequent change, and only these protocols need them immediately.
         boolean isJoin = event instanceof MembershipEvent.MemberChanged change && change.before() == null;
         for (Runner<?, ?> runner : runners)
-            if (!isJoin || runner == topics || runner == state || runner == sync || runner == rings)
-                runner.dispatch(new Input.MembershipChanged<>(event), node);
+            if (!isJoin
+                    || runner == topics
+                    || runner == state
+                    || runner == sync
+                    || runner == rings
+                    || runner == staleness) runner.dispatch(new Input.MembershipChanged<>(event), node);
     }
 
     void onSeedsAdded(NodeContext node) {
         get(InitialSync.class).onSeedsAdded(node);
         tick(sync, node);
+        tick(staleness, node);
     }
 
     /** Notes that this node's tags have changed. */
@@ -366,6 +380,10 @@ final class ProtocolDispatcher {
 
     void onDigestMismatch(Address peer, NodeContext node) {
         for (Runner<?, ?> runner : runners) runner.dispatch(new Input.DigestMismatch<>(peer), node);
+    }
+
+    void onDigestCompared(StalenessTracker.DigestCompared compared, NodeContext node) {
+        staleness.dispatch(new Input.CommandReceived<>(0, compared), node);
     }
 
     void onSendFailed(Address peer, NodeContext node) {

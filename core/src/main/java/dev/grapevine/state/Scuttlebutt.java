@@ -247,6 +247,10 @@ final class Scuttlebutt {
         requestedUntilNanos.put(origin.hash(), Long.MAX_VALUE);
     }
 
+    boolean isIgnored(long origin) {
+        return requestedUntilNanos.getOrDefault(origin, 0L) == Long.MAX_VALUE;
+    }
+
     void onMembersChanged() {
         requestedUntilNanos.clear();
     }

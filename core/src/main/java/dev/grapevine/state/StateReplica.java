@@ -545,6 +545,17 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         return log != null && store.lostValues.hasReached(log, range.last(), range.first());
     }
 
+    /** Returns whether this node will not fetch a peer's range: it has archived the origin, or that is no member's. */
+    public boolean ignores(SequenceRange range) {
+        return store.logs.isArchived(range.source(), range.last()) || scuttlebutt.isIgnored(range.source());
+    }
+
+    /** Returns whether some update waits for the bytes of a large value that is not known to be lost. */
+    public boolean awaitsValues() {
+        for (StateKey key : store.pending.keySet()) if (!store.lostValues.hasGivenWay(key)) return true;
+        return false;
+    }
+
     /** Node state is not drained, since it is deleted when its node leaves. */
     @Override
     public boolean isWrite(Object command) {

@@ -81,6 +81,9 @@ public final class Membership {
          */
         record DigestMismatch(Address peer) implements Effect {}
 
+        /** A peer itself acked a probe that carried this node's digest as of {@code sentNanos}. */
+        record DigestCompared(Address peer, boolean isEqual, long sentNanos) implements Effect {}
+
         /** A member acked a direct probe after {@code roundTripNanos}. */
         record RttMeasured(Member member, long roundTripNanos) implements Effect {}
 

@@ -396,6 +396,9 @@ final class Prober {
         if (!isDirect && probe.udpTimedOut)
             context.effects.add(new Membership.Effect.DirectProbeFailed(state.member.address()));
         probe.callback.accept(true);
+        if (type != ProbeType.INDIRECT && probe.digest != 0)
+            context.effects.add(new Membership.Effect.DigestCompared(
+                    state.member.address(), ack.digest() == 0, probe.startedNanos));
         if (type != ProbeType.INDIRECT) antiEntropy.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
     }
 

@@ -3,6 +3,7 @@ package dev.grapevine.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Page;
 import dev.grapevine.Grapevine;
@@ -13,6 +14,7 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
@@ -36,6 +38,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -546,6 +549,92 @@ class AgentIT {
         assertThat(dnsQuery(a, "down.service.consul.", Type.A, false).getRcode())
                 .isEqualTo(Rcode.SERVFAIL);
         assertThat(get(a, "/v1/state").body()).contains("initial sync");
+    }
+
+    @Test
+    void anAgentWhoseStateLagsDoesNotAnswerAsIfItWereFresh() throws Exception {
+        Agent a = start("a", Map.of("max-stale", "0s", "services", List.of(Map.of("Name", "web", "Port", 80))));
+        String web = "/v1/health/service/web";
+        try (Grapevine slow = Grapevine.builder("slow")
+                .stateBytesPerSecond(1_024)
+                .seeds(a.node().address().toString())
+                .start()) {
+            slow.initialSync().join();
+            assertThat(awaitSuccess(a, web + "?consistent").headers().firstValue("X-Consul-KnownLeader"))
+                    .hasValue("true");
+            assertThat(get(a, web + "?max_stale=1ns").statusCode()).isEqualTo(200);
+            byte[] value = new byte[1 << 20];
+            new Random(1).nextBytes(value);
+            slow.state().lwwMap("m").put("k", value).join();
+
+            awaitBody(a, "/v1/state", "last known to be current");
+            HttpResponse<String> stale = get(a, web + "?stale");
+            assertThat(stale.body()).contains("\"Port\":80");
+            assertThat(stale.headers().firstValue("X-Consul-KnownLeader")).hasValue("false");
+            assertThat(stale.headers().firstValueAsLong("X-Consul-LastContact").orElseThrow())
+                    .isGreaterThanOrEqualTo(5_000);
+            assertThat(get(a, web + "?max_stale=1h").statusCode()).isEqualTo(200);
+            assertThat(Stream.of(web, web + "?consistent", web + "?max_stale=1s", "/v1/kv/x")
+                            .map(path -> http.sendAsync(request(a, path).build(), BodyHandlers.ofString()))
+                            .toList())
+                    .allSatisfy(
+                            response -> assertThat(response.join().statusCode()).isEqualTo(503));
+            assertThat(dnsQuery(a, "web.service.consul.", Type.A, false).getRcode())
+                    .isEqualTo(Rcode.SERVFAIL);
+            assertThat(get(a, "/v1/status/leader").body()).contains("\"\"");
+            assertThat(get(a, "/v1/agent/metrics?format=prometheus").body())
+                    .contains("grapevine_unhealthy{node=\"a\",reason=\"state_lagging\"} 1");
+            slow.kill();
+        }
+    }
+
+    @Test
+    void aDualStackMemberIsFoundInBothFamilies() throws Exception {
+        assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null, "needs IPv6");
+        String loopback =
+                NetworkInterface.getByInetAddress(InetAddress.getByName("::1")).getName();
+        Agent a = start(
+                "a",
+                Map.of(
+                        "bind",
+                        "[::]:0",
+                        "advertise",
+                        loopback,
+                        "allow-plaintext",
+                        true,
+                        "http.address",
+                        "[::1]:0",
+                        "services",
+                        List.of(Map.of("Name", "web", "Port", 80))));
+        awaitBody(a, "/v1/catalog/service/web", "\"lan_ipv6\":\"::1\"");
+        for (String name : List.of("web.service.consul.", "a.node.consul."))
+            for (int type : new int[] {Type.A, Type.AAAA})
+                assertThat(dnsQuery(a, name, type, false).getSection(Section.ANSWER))
+                        .extracting(Record::getType)
+                        .containsExactly(type);
+        assertThat(dnsQuery(a, "web.service.consul.", Type.SRV, false).getSection(Section.ADDITIONAL))
+                .extracting(Record::getType)
+                .contains(Type.A, Type.AAAA);
+    }
+
+    @Test
+    void anAgentWithAnInvalidSettingDoesNotJoin() {
+        Agent a = start("a", Map.of());
+        Map.<String, Object>of(
+                        "services",
+                        List.of(Map.of("Name", "web", "Check", Map.of("TTL", "soon"))),
+                        "transport",
+                        "udp",
+                        "max-packet-bytes",
+                        100,
+                        "encryption-mode",
+                        "prefer",
+                        "max-stale",
+                        "long")
+                .forEach((name, value) -> assertThatThrownBy(() -> start("b", Map.of(name, value)))
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageStartingWith(name));
+        assertThat(a.node().members()).hasSize(1);
     }
 
     private HttpResponse<String> awaitSuccess(Agent agent, String path) {

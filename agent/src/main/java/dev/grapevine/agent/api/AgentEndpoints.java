@@ -71,7 +71,7 @@ final class AgentEndpoints {
 
     /** Returns this agent's own address: there is no leader, but clients use this endpoint as a health check. */
     Response leader(Request request) {
-        return Consul.json(node.address().toString());
+        return Consul.json(node.health().isCurrent() ? node.address().toString() : ""); // as Consul without a leader
     }
 
     Response peers(Request request) {

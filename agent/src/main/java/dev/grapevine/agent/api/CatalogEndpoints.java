@@ -115,7 +115,7 @@ final class CatalogEndpoints {
     /** Runs a query over all members or services, whose result would be incomplete before the initial sync. */
     private Response queryCluster(Request request, String resource, Supplier<? extends @Nullable Object> query)
             throws InterruptedException {
-        return BlockingQuery.run(catalog, request, resource, () -> {
+        return BlockingQuery.read(catalog, request, resource, () -> {
             BlockingQuery.requireServable(catalog, false);
             return Consul.json(query.get());
         });
@@ -138,7 +138,7 @@ final class CatalogEndpoints {
     private Response queryInstances(Request request, Function<Instance, Stream<?>> toDocuments)
             throws InterruptedException {
         String service = request.pathParam();
-        return BlockingQuery.run(catalog, request, service, () -> {
+        return BlockingQuery.read(catalog, request, service, () -> {
             List<?> documents = selectInstances(request, service).stream()
                     .flatMap(toDocuments)
                     .filter(Consul.filter(request))

@@ -9,6 +9,7 @@ import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
+import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.math.BigInteger;
@@ -75,12 +76,14 @@ final class Consul {
             long modifyIndex) {
         static Node of(Member member, Catalog catalog) {
             String address = member.address().host();
+            Map<String, String> tagged = new TreeMap<>(Map.of("lan", address, "wan", address));
+            for (Address own : member.addresses()) tagged.put(own.v6() ? "lan_ipv6" : "lan_ipv4", own.host());
             return new Node(
                     nodeId(member.name()),
                     member.name(),
                     address,
                     catalog.datacenter(),
-                    new TreeMap<>(Map.of("lan", address, "wan", address)),
+                    tagged,
                     member.tags().asMap(),
                     1,
                     catalog.index().index(Catalog.NODES));

@@ -3,6 +3,7 @@ package dev.grapevine.agent.api;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.Query;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
@@ -17,7 +18,6 @@ import dev.grapevine.agent.http.ServerStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -86,13 +86,14 @@ final class GrapevineEndpoints {
     }
 
     Response state(Request request) {
-        Duration isolatedFor = catalog.isolatedFor();
+        NodeHealth health = node.health();
+        boolean isIsolated = health.has(NodeHealth.Kind.ISOLATED) || health.has(NodeHealth.Kind.NOT_JOINED);
         String isolatedSince =
-                isolatedFor == null ? null : Instant.now().minus(isolatedFor).toString();
+                isIsolated ? Instant.now().minus(health.staleness()).toString() : null;
         return Response.json(new ServerStatus(
                 "Grapevine",
                 node.name(),
-                List.of(),
+                health.reasons().stream().map(NodeHealth.Reason::message).toList(),
                 catalog.isReady(),
                 isolatedSince,
                 catalog.error().orElse(null)));

@@ -45,7 +45,7 @@ final class KvEndpoints {
         rejectConsensusOptions(request);
         String key = request.pathParam();
         boolean isPrefix = request.has("recurse") || request.has("keys");
-        return BlockingQuery.run(catalog, request, isPrefix ? ALL_KEYS : resource(key), () -> {
+        return BlockingQuery.read(catalog, request, isPrefix ? ALL_KEYS : resource(key), () -> {
             Response response = request.has("keys")
                     ? listKeys(key, request.query("separator"))
                     : readValues(request, isPrefix ? keysWithPrefix(key) : List.of(key));

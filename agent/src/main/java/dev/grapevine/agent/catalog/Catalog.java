@@ -1,6 +1,7 @@
 package dev.grapevine.agent.catalog;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.MembershipEvent.Isolated;
@@ -41,22 +42,24 @@ public final class Catalog {
     private final Grapevine node;
     private final String datacenter;
     private final boolean keepHealthWhenIsolated;
+    private final Duration maxStale;
     private final BlockingQueryIndex index = new BlockingQueryIndex();
     private final Map<String, Long> failedAtNanos = new ConcurrentHashMap<>(); // by member name
     private final Map<String, Set<String>> tagsByService = new HashMap<>(); // guarded by itself
     private volatile boolean ready;
     private volatile @Nullable String syncError; // null until the first attempt has failed
-    private volatile @Nullable Long isolatedSinceNanos;
 
     /**
      * Subscribes to the node's events and starts the initial sync.
      *
      * @param keepHealthWhenIsolated whether to ignore member failures declared while this agent is isolated
+     * @param maxStale see {@link #isTooStale}
      */
-    public Catalog(Grapevine node, String datacenter, boolean keepHealthWhenIsolated) {
+    public Catalog(Grapevine node, String datacenter, boolean keepHealthWhenIsolated, Duration maxStale) {
         this.node = node;
         this.datacenter = datacenter;
         this.keepHealthWhenIsolated = keepHealthWhenIsolated;
+        this.maxStale = maxStale;
         node.listen(this::onEvent);
         node.services().listen(service -> {
             index.markChanged(service);
@@ -96,29 +99,35 @@ public final class Catalog {
     private void onEvent(Event event) {
         switch (event) {
             case MemberChanged change
-            when change.kind() == Kind.FAILED ->
+            when change.kind() == Kind.FAILED -> {
                 failedAtNanos.put(change.member().name(), System.nanoTime());
+                if (node.liveMembers() == 1) onIsolationChanged();
+            }
             case MemberChanged change
             when change.member().isLive() || change.kind() == Kind.REAPED ->
                 failedAtNanos.remove(change.member().name());
-            case Isolated isolated -> setIsolatedSince(System.nanoTime() - isolated.silentNanos());
-            case Rejoined rejoined -> setIsolatedSince(null);
+            case Isolated isolated -> onIsolationChanged();
+            case Rejoined rejoined -> onIsolationChanged();
             default -> {}
         }
     }
 
-    private void setIsolatedSince(@Nullable Long nanos) {
-        isolatedSinceNanos = nanos;
+    private void onIsolationChanged() {
         if (!keepHealthWhenIsolated) return;
-        // The reported health of remote services changes with this flag.
+        // The reported health of remote services depends on it.
         for (String service : node.services().names()) index.markChanged(service);
         index.markChanged(CHECKS);
     }
 
-    /** Returns how long no other member has responded; null unless this agent is isolated. */
-    public @Nullable Duration isolatedFor() {
-        Long since = isolatedSinceNanos;
-        return since == null ? null : Duration.ofNanos(System.nanoTime() - since);
+    /**
+     * Returns whether to refuse clients that have not said how stale an answer may be. An isolated agent still answers,
+     * since it declares the others failed; nothing corrects the data of one that lags among live peers.
+     */
+    public boolean isTooStale(NodeHealth health) {
+        return health.has(NodeHealth.Kind.STATE_LAGGING)
+                && health.staleness().compareTo(maxStale) > 0
+                && !health.has(NodeHealth.Kind.ISOLATED)
+                && !health.has(NodeHealth.Kind.NOT_JOINED);
     }
 
     private void sync() {
@@ -147,7 +156,9 @@ public final class Catalog {
 
     /** Returns what keeps this agent out of the cluster or from its data, if anything. */
     public Optional<String> error() {
-        return node.nameConflict()
+        return node.health()
+                .reason(NodeHealth.Kind.NAME_CONFLICT)
+                .map(NodeHealth.Reason::message)
                 .or(() -> ready
                         ? Optional.empty()
                         : Optional.of("the initial sync has not completed: "
@@ -156,9 +167,10 @@ public final class Catalog {
 
     /** Returns all instances of a service, whatever their health. */
     public List<Instance> instances(String service) {
-        Long since = isolatedSinceNanos;
         List<Instance> instances = node.services().find(service);
-        if (!keepHealthWhenIsolated || since == null) return instances;
+        NodeHealth health = node.health();
+        if (!keepHealthWhenIsolated || !health.has(NodeHealth.Kind.ISOLATED)) return instances;
+        long since = System.nanoTime() - health.staleness().toNanos();
         // This agent is more likely to be at fault than all others, so serve the last known health.
         return instances.stream()
                 .map(instance -> failedAtNanos.getOrDefault(instance.node().name(), since) - since > 0

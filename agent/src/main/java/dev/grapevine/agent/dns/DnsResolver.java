@@ -74,7 +74,7 @@ public final class DnsResolver {
         }
         response.getHeader().setFlag(Flags.AA);
         boolean exists = queryName.equals(zone) || resolve(question, labels(queryName, zone), zone, response);
-        if (!catalog.canServe(exists)) {
+        if (!catalog.canServe(exists) || catalog.isTooStale(catalog.node().health())) {
             response.removeAllRecords(Section.ANSWER);
             response.removeAllRecords(Section.ADDITIONAL);
             response.getHeader().setRcode(Rcode.SERVFAIL);
@@ -122,7 +122,7 @@ public final class DnsResolver {
         for (Instance instance : instances.subList(0, Math.min(MAX_INSTANCES, instances.size()))) {
             String host = host(instance);
             if (question.getType() != Type.SRV) {
-                addAddress(question, host, response);
+                for (String each : hosts(instance.node(), host)) addAddress(question, each, response);
                 continue;
             }
             Service service = instance.service();
@@ -132,8 +132,11 @@ public final class DnsResolver {
                     new SRVRecord(
                             question.getName(), DClass.IN, ttlSeconds, 1, service.weight(), service.port(), target),
                     Section.ANSWER);
-            byte[] ip = ipLiteral(host);
-            if (ip != null) add(address(target, ip), response, Section.ADDITIONAL);
+            boolean isNodeName = target.subdomain(name("node." + zone));
+            for (String each : isNodeName ? hosts(instance.node(), host) : List.of(host)) {
+                byte[] ip = ipLiteral(each);
+                if (ip != null) add(address(target, ip), response, Section.ADDITIONAL);
+            }
         }
         return true;
     }
@@ -174,6 +177,12 @@ public final class DnsResolver {
                 : address;
     }
 
+    /** Returns {@code host}, and the member's alternate address if {@code host} is the member's own. */
+    private static List<String> hosts(Member member, String host) {
+        if (!host.equals(member.address().host())) return List.of(host);
+        return member.addresses().stream().map(dev.grapevine.core.Address::host).toList();
+    }
+
     private static String firstLabel(String name) {
         int dot = name.indexOf('.');
         return dot < 0 ? name : name.substring(0, dot);
@@ -202,7 +211,7 @@ public final class DnsResolver {
     private boolean resolveNode(Record question, String name, Message response) {
         for (Member member : catalog.node().members()) {
             if (!member.name().equalsIgnoreCase(name) || !member.isLive()) continue;
-            addAddress(question, member.address().host(), response);
+            for (String host : hosts(member, member.address().host())) addAddress(question, host, response);
             if (question.getType() == Type.TXT)
                 member.tags()
                         .asMap()

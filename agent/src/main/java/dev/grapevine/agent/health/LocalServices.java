@@ -131,7 +131,7 @@ public final class LocalServices implements AutoCloseable {
         }
         for (StoredService entry : stored)
             try {
-                LocalService local = create(entry.registration(), true);
+                LocalService local = create(entry.registration(), true, allowScripts);
                 local.maintenance = entry.maintenance();
                 for (HealthCheck check : local.checks)
                     for (Check lastResult : entry.checks())
@@ -171,7 +171,7 @@ public final class LocalServices implements AutoCloseable {
     public synchronized void register(Registration registration, boolean persistent) {
         if (servicesById.size() >= MAX_SERVICES && !servicesById.containsKey(registration.serviceId()))
             throw new HttpException(429, "this agent has reached its limit of " + MAX_SERVICES + " services");
-        LocalService local = create(registration, persistent);
+        LocalService local = create(registration, persistent, allowScripts);
         LocalService previous = servicesById.get(local.service.id());
         if (previous != null) {
             // Registering again must not reset the status of unchanged checks.
@@ -190,11 +190,15 @@ public final class LocalServices implements AutoCloseable {
      *
      * @throws HttpException if the service or one of its checks is invalid
      */
-    public void validate(Registration registration) {
-        create(registration, false);
+    public static void validate(Registration registration, boolean allowScripts) {
+        create(registration, false, allowScripts);
     }
 
-    private LocalService create(Registration registration, boolean persistent) {
+    public boolean allowsScripts() {
+        return allowScripts;
+    }
+
+    private static LocalService create(Registration registration, boolean persistent, boolean allowScripts) {
         LocalService local = new LocalService(registration, persistent);
         for (HealthCheck check : local.checks) check.spec.validate(allowScripts);
         return local;

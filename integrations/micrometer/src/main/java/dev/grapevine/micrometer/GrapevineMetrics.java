@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Every meter has a {@code node} tag. {@code grapevine.members} counts members by status, {@code
  * grapevine.member.changes} membership changes by kind, {@code grapevine.packets.bad} rejected packets by reason, and
  * {@code grapevine.sent.bytes} outgoing traffic by protocol. {@code grapevine.state.lag} is the replication lag: the
- * age of this node's oldest write that some member may lack. All other values of {@link Grapevine#metrics} are
+ * age of this node's oldest write that some member may lack. {@code grapevine.unhealthy} and {@code
+ * grapevine.state.staleness} show the reasons and the staleness of {@link Grapevine#health}. All other values of {@link Grapevine#metrics} are
  * published under their own names.
  */
 public final class GrapevineMetrics implements MeterBinder {
@@ -57,6 +58,17 @@ public final class GrapevineMetrics implements MeterBinder {
             Gauge.builder("grapevine.members", this, value)
                     .tags("node", node.name(), "status", metric.substring("members_".length()))
                     .description("Members that this node knows, itself included")
+                    .register(registry);
+        else if (metric.startsWith("unhealthy_"))
+            Gauge.builder("grapevine.unhealthy", this, value)
+                    .tags("node", node.name(), "reason", metric.substring("unhealthy_".length()))
+                    .description(
+                            "0 if the reason does not apply; else 1, or the number of peers whose paths have the fault")
+                    .register(registry);
+        else if (metric.equals("state_staleness_millis"))
+            TimeGauge.builder("grapevine.state.staleness", this, TimeUnit.MILLISECONDS, value)
+                    .tag("node", node.name())
+                    .description("Time since this node last knew that it had all the state that a peer had")
                     .register(registry);
         else if (metric.startsWith("bad_packets_"))
             FunctionCounter.builder("grapevine.packets.bad", this, value)

@@ -37,6 +37,13 @@ class GrapevineMetricsIT {
                     .isPositive();
             assertThat(registry.get("grapevine.state.lag").timeGauge().value(TimeUnit.SECONDS))
                     .isNotNegative();
+            assertThat(registry.get("grapevine.state.staleness").timeGauge().value(TimeUnit.SECONDS))
+                    .isNotNegative();
+            assertThat(registry.get("grapevine.unhealthy")
+                            .tag("reason", "isolated")
+                            .gauge()
+                            .value())
+                    .isZero();
             assertThat(registry.getMeters())
                     .allSatisfy(meter -> assertThat(meter.getId().getDescription())
                             .as("the description of %s", meter.getId().getName())

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -101,12 +102,24 @@ class StarterIT {
                     .run(context -> {
                         Grapevine duplicate = context.getBean(Grapevine.class);
                         GrapevineHealthIndicator health = context.getBean(GrapevineHealthIndicator.class);
-                        await().until(() -> duplicate.nameConflict().isPresent());
+                        await().until(() -> duplicate.health().has(NodeHealth.Kind.NAME_CONFLICT));
                         assertThat(health.health().getStatus()).isEqualTo(Status.DOWN);
                         assertThat(health.health().getDetails().get("error").toString())
                                 .contains(holder.address().toString());
                     });
         }
+    }
+
+    @Test
+    void aDegradedNodeIsUpAndShowsItsReasons() {
+        application.withPropertyValues("grapevine.seeds=127.0.0.1:1").run(context -> {
+            GrapevineHealthIndicator indicator = context.getBean(GrapevineHealthIndicator.class);
+            await().until(() ->
+                    "DEGRADED".equals(indicator.health().getDetails().get("health")));
+            assertThat(indicator.health().getStatus()).isEqualTo(Status.UP);
+            assertThat(indicator.health().getDetails().get("reasons").toString())
+                    .contains("NOT_JOINED=no seed has responded");
+        });
     }
 
     @Test

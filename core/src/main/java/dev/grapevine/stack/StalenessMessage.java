@@ -1,0 +1,56 @@
+package dev.grapevine.stack;
+
+import dev.grapevine.protocol.SequenceRange;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** The messages of {@link StalenessTracker}. */
+sealed interface StalenessMessage extends Encodable {
+    /** Maximum number of buckets, whose hashes still fit the smallest packet. */
+    int MAX_BUCKETS = 64;
+
+    /**
+     * Asks what the receiver has.
+     *
+     * @param askedNanos the sender's monotonic time, which the response echoes
+     * @param hashes of the sender's versions, one per bucket of origins
+     */
+    record Request(long askedNanos, int[] hashes) implements StalenessMessage {}
+
+    /** The sender's versions of all origins in the buckets that differ. */
+    record Response(long askedNanos, List<SequenceRange> ranges) implements StalenessMessage {}
+
+    /** One prototype per message, in wire type order. */
+    final class Examples {
+        private static final List<StalenessMessage> ALL =
+                List.of(new Request(0, new int[1]), new Response(0, List.of()));
+        private static final SequenceRange RANGE = new SequenceRange(0, 0, 0);
+
+        private Examples() {}
+    }
+
+    @Override
+    default StalenessMessage visitFields(Fields f) {
+        return switch (f.typeTag(this, Examples.ALL)) {
+            case Request(long askedNanos, int[] hashes) ->
+                new Request(f.varint(askedNanos), f.ints(hashes, f.varint(hashes.length, 1, MAX_BUCKETS)));
+            case Response(long askedNanos, List<SequenceRange> ranges) ->
+                new Response(
+                        f.varint(askedNanos),
+                        f.list(ranges, Integer.MAX_VALUE, 10, Examples.RANGE, StalenessMessage::range));
+        };
+    }
+
+    private static SequenceRange range(SequenceRange range, Fields f) {
+        long source = f.i64(range.source());
+        long first = f.varint(range.first());
+        return new SequenceRange(
+                source, first, first + f.varint(range.last() - range.first(), 0, Long.MAX_VALUE - first));
+    }
+
+    static StalenessMessage decode(ByteBuffer from) {
+        return Examples.ALL.getFirst().visitFields(Fields.reader(from));
+    }
+}

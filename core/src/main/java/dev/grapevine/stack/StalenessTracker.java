@@ -1,0 +1,196 @@
+package dev.grapevine.stack;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.Protocol;
+import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.protocol.SequenceRange;
+import dev.grapevine.stack.StalenessMessage.Request;
+import dev.grapevine.stack.StalenessMessage.Response;
+import dev.grapevine.state.StateReplica;
+import dev.grapevine.wire.Hash;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the latest time as of which this node is known to have all the replicated state that a peer had.
+ *
+ * <p>In an idle cluster the digests in probes prove that, at no cost. In a busy one they never match, so the node asks a
+ * peer for the versions that differ, and waits until it has them. Only replies count, and only as of when this node
+ * asked: any other packet may have waited in a buffer during a pause. Updates that one peer is known to have outweigh the
+ * agreement of another, which may lack them too.
+ */
+public final class StalenessTracker implements Protocol<StalenessMessage, StalenessTracker.DigestCompared> {
+    /** A peer has acked a probe that carried this node's digest as of {@code sentNanos}. */
+    record DigestCompared(Address peer, boolean isEqual, long sentNanos) {}
+
+    /** What a peer had at {@code askedNanos} and this node still lacks. The peer last confirmed it at {@code renewedNanos}. */
+    private record Target(Address peer, long askedNanos, long renewedNanos, List<SequenceRange> missing) {}
+
+    // Times in periods. A period is a probe interval, but at least a second.
+    private static final long MIN_PERIOD_NANOS = 1_000_000_000;
+    private static final int ASK_AFTER_PERIODS = 2; // so that probes alone suffice while digests match
+    private static final int TARGET_TIMEOUT_PERIODS = 3;
+    private static final int LAGGING_AFTER_PERIODS = 5;
+    private static final int MAX_RETRY_PERIODS = 10;
+    private static final int CHECKS_PER_PERIOD = 10;
+    private static final int ORIGINS_PER_BUCKET = 4;
+
+    private final StateReplica state;
+    private final boolean hasState;
+    private final long periodNanos;
+    private long confirmedNanos;
+    private @Nullable Target target;
+    private long lastAskedNanos = Long.MIN_VALUE / 2;
+    private long nextDeadlineNanos;
+    private boolean hasLostAllPeers;
+    private boolean isAlone; // this node is the whole cluster
+    private boolean isLagging;
+
+    StalenessTracker(StateReplica state, MembershipSettings settings) {
+        this.state = state;
+        this.hasState = !settings.partialView();
+        this.periodNanos = Math.max(MIN_PERIOD_NANOS, settings.probeIntervalNanos());
+    }
+
+    /** Returns the time as of which the state is known to be current; {@link Long#MAX_VALUE} if it cannot be stale. */
+    public long currentAsOfNanos() {
+        if (isAlone || !hasState) return Long.MAX_VALUE;
+        return target == null ? confirmedNanos : Math.min(confirmedNanos, target.askedNanos);
+    }
+
+    /** Returns the staleness from which the state counts as lagging. A healthy node stays well below it. */
+    public long laggingAfterNanos() {
+        return LAGGING_AFTER_PERIODS * periodNanos;
+    }
+
+    /** Returns whether no other member is live, and some have failed. */
+    public boolean hasLostAllPeers() {
+        return hasLostAllPeers;
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        return nextDeadlineNanos;
+    }
+
+    @Override
+    public void handle(
+            Input<StalenessMessage, DigestCompared> input,
+            ProtocolContext context,
+            List<Effect<StalenessMessage>> effects) {
+        long nowNanos = context.nowNanos();
+        if (isAlone) confirmedNanos = nowNanos;
+        updatePeers(context);
+        switch (input) {
+            case Input.CommandReceived(long id, DigestCompared compared) -> onCompared(compared, context, effects);
+            case Input.Received(Address from, Request request) -> effects.add(new Effect.Send<>(from, respond(request)));
+            case Input.Received(Address from, Response response) -> onResponse(from, response, nowNanos);
+            default -> {}
+        }
+        checkTarget(nowNanos);
+        if (!hasState || context.liveMembers() <= 1) {
+            // No input announces that a seed has turned out to be this node.
+            nextDeadlineNanos = context.isJoining() ? nowNanos + periodNanos : Long.MAX_VALUE;
+            return;
+        }
+        if (nowNanos >= nextRequestNanos())
+            ask(target == null ? context.samplePeers(1) : List.of(target.peer), context, effects);
+        publishChange(nowNanos, effects);
+        nextDeadlineNanos = target == null ? nextRequestNanos() : nowNanos + periodNanos / CHECKS_PER_PERIOD;
+    }
+
+    private void updatePeers(ProtocolContext context) {
+        boolean hasLivePeers = context.liveMembers() > 1;
+        hasLostAllPeers = !hasLivePeers
+                && context.freshSnapshot().members().stream().anyMatch(member -> member.status() == Status.FAILED);
+        isAlone = !hasLivePeers && !hasLostAllPeers && !context.isJoining() && !context.hasNameConflict();
+    }
+
+    private void onCompared(DigestCompared compared, ProtocolContext context, List<Effect<StalenessMessage>> effects) {
+        // A digest covers versions, but not the bytes of large values.
+        if (compared.isEqual && !state.awaitsValues()) confirm(compared.peer, compared.sentNanos);
+        else if (hasState && target == null && context.nowNanos() - lastAskedNanos >= ASK_AFTER_PERIODS * periodNanos)
+            ask(List.of(compared.peer), context, effects);
+    }
+
+    private void confirm(Address peer, long asOfNanos) {
+        confirmedNanos = Math.max(confirmedNanos, asOfNanos);
+        if (target != null && target.peer.equals(peer) && target.askedNanos <= asOfNanos) target = null;
+    }
+
+    // Backs off while nobody responds, so that an overloaded cluster gets no extra load.
+    private long nextRequestNanos() {
+        if (target != null) return lastAskedNanos + periodNanos;
+        long retryNanos =
+                Math.clamp((lastAskedNanos - confirmedNanos) / 4, periodNanos / 2, MAX_RETRY_PERIODS * periodNanos);
+        return Math.max(confirmedNanos + ASK_AFTER_PERIODS * periodNanos, lastAskedNanos + retryNanos);
+    }
+
+    private void ask(List<Address> peers, ProtocolContext context, List<Effect<StalenessMessage>> effects) {
+        lastAskedNanos = context.nowNanos();
+        List<SequenceRange> ranges = state.syncRanges();
+        int buckets = Math.clamp(ranges.size() / ORIGINS_PER_BUCKET, 1, StalenessMessage.MAX_BUCKETS);
+        for (Address peer : peers) effects.add(new Effect.Send<>(peer, new Request(lastAskedNanos, hashes(ranges, buckets))));
+    }
+
+    private Response respond(Request request) {
+        List<SequenceRange> ranges = new ArrayList<>(state.syncRanges());
+        int[] remote = request.hashes();
+        int[] local = hashes(ranges, remote.length);
+        ranges.removeIf(range -> local[bucket(range, local.length)] == remote[bucket(range, local.length)]);
+        return new Response(request.askedNanos(), ranges);
+    }
+
+    private static int[] hashes(List<SequenceRange> ranges, int buckets) {
+        int[] hashes = new int[buckets];
+        for (SequenceRange range : ranges)
+            hashes[bucket(range, buckets)] ^=
+                    Long.hashCode(Hash.join(range.source(), Hash.join(range.first(), range.last())));
+        return hashes;
+    }
+
+    private static int bucket(SequenceRange range, int buckets) {
+        return Math.floorMod(Hash.mix(range.source()), buckets);
+    }
+
+    private void onResponse(Address from, Response response, long nowNanos) {
+        if (response.askedNanos() > lastAskedNanos) return; // not an echo
+        List<SequenceRange> missing = new ArrayList<>(response.ranges());
+        if (state.awaitsValues()) missing.addAll(state.syncRanges()); // somebody has these, even if this peer does not
+        missing.removeIf(this::isSettled);
+        if (missing.isEmpty()) confirm(from, response.askedNanos());
+        else if (target == null) target = new Target(from, response.askedNanos(), nowNanos, missing);
+        else if (target.peer.equals(from) && target.askedNanos <= response.askedNanos()) {
+            // A later response does not move the target, or a node would never catch up with a busy cluster.
+            Set<Long> sources = new HashSet<>(); // never iterated
+            for (SequenceRange range : missing) sources.add(range.source());
+            target.missing.removeIf(range -> !sources.contains(range.source())); // the peer has dropped them
+            target = new Target(from, target.askedNanos, nowNanos, target.missing);
+        }
+    }
+
+    private boolean isSettled(SequenceRange range) {
+        return state.contains(range) || state.ignores(range);
+    }
+
+    private void checkTarget(long nowNanos) {
+        if (target == null) return;
+        target.missing.removeIf(this::isSettled);
+        if (target.missing.isEmpty()) confirm(target.peer, target.askedNanos);
+        else if (nowNanos - target.renewedNanos > TARGET_TIMEOUT_PERIODS * periodNanos)
+            target = null; // the peer may be gone
+    }
+
+    private void publishChange(long nowNanos, List<Effect<StalenessMessage>> effects) {
+        long stalenessNanos = nowNanos - currentAsOfNanos();
+        // With hysteresis, so that a node near the limit does not fill the log.
+        if (isLagging ? stalenessNanos > ASK_AFTER_PERIODS * periodNanos : stalenessNanos < laggingAfterNanos()) return;
+        isLagging = !isLagging;
+        effects.add(new Effect.Publish<>(new NodeEvent.LagChanged(isLagging, stalenessNanos)));
+    }
+}

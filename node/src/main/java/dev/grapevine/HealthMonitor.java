@@ -1,0 +1,93 @@
+package dev.grapevine;
+
+import dev.grapevine.NodeHealth.Reason;
+import dev.grapevine.core.Event;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.StalenessTracker;
+import dev.grapevine.swim.Membership;
+import dev.grapevine.transport.PathChanged;
+import dev.grapevine.transport.PathStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies what a node's health depends on out of its machine, so that other threads can read it without waiting for the
+ * event loop. Staleness is computed from the reader's clock, so it grows while the loop is stuck too.
+ */
+final class HealthMonitor {
+    private final NodeMachine machine;
+    private final StalenessTracker staleness;
+    private final long laggingAfterNanos;
+    private final Supplier<@Nullable String> unresolvedName;
+    private boolean isSilent; // these two are used only on the event loop
+    private boolean havePathsChanged;
+    private volatile long currentAsOfNanos;
+    private volatile @Nullable Member conflicting;
+    private volatile @Nullable Reason disconnected;
+    private volatile List<PathStatus> degradedPaths = List.of();
+
+    /** @param unresolvedName supplies the advertised name while it has no address; thread-safe */
+    HealthMonitor(NodeMachine machine, Supplier<@Nullable String> unresolvedName) {
+        this.machine = machine;
+        this.staleness = machine.staleness();
+        this.laggingAfterNanos = staleness.laggingAfterNanos();
+        this.unresolvedName = unresolvedName;
+    }
+
+    void onEvent(Event event) {
+        switch (event) {
+            case MembershipEvent.Isolated isolated -> isSilent = true;
+            case MembershipEvent.Rejoined rejoined -> isSilent = false;
+            case MembershipEvent.MemberChanged change -> havePathsChanged |= !degradedPaths.isEmpty();
+            case PathChanged change -> havePathsChanged = true;
+            default -> {}
+        }
+    }
+
+    /** Called on the event loop after every input. */
+    @SuppressWarnings("ReferenceEquality") // only saves volatile writes
+    void afterInput() {
+        Membership membership = machine.membership();
+        Member holder = membership.conflictingMember();
+        Reason reason = holder == null ? disconnected(membership) : null;
+        long asOfNanos = staleness.currentAsOfNanos();
+        if (holder != conflicting) conflicting = holder;
+        if (reason != disconnected) disconnected = reason;
+        if (asOfNanos != currentAsOfNanos) currentAsOfNanos = asOfNanos;
+        if (havePathsChanged) degradedPaths = List.copyOf(machine.degradedPaths());
+        havePathsChanged = false;
+    }
+
+    private @Nullable Reason disconnected(Membership membership) {
+        if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
+        if (membership.isJoining()) return HealthReasons.NOT_JOINED;
+        return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;
+    }
+
+    /** Returns the same list until a path changes. */
+    List<PathStatus> degradedPaths() {
+        return degradedPaths;
+    }
+
+    /** Returns the health at the machine's time {@code nowNanos}. Thread-safe. */
+    NodeHealth health(long nowNanos, boolean isClosed) {
+        long stalenessNanos = Math.max(0, nowNanos - currentAsOfNanos);
+        List<Reason> reasons = new ArrayList<>();
+        if (isClosed) return new NodeHealth(List.of(HealthReasons.CLOSED), Duration.ofNanos(stalenessNanos));
+        Member holder = conflicting;
+        if (holder != null) reasons.add(HealthReasons.nameConflict(holder));
+        Reason reason = disconnected;
+        if (reason != null) reasons.add(reason);
+        if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
+        String name = unresolvedName.get();
+        if (name != null) reasons.add(HealthReasons.unresolved(name));
+        List<PathStatus> paths = degradedPaths;
+        if (!paths.isEmpty()) reasons.addAll(HealthReasons.of(paths));
+        return new NodeHealth(reasons, Duration.ofNanos(stalenessNanos));
+    }
+}

@@ -1,0 +1,116 @@
+package dev.grapevine;
+
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Reason;
+import dev.grapevine.membership.Member;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.Reachability;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Words the reasons of a {@link NodeHealth}, each with its remedy. */
+final class HealthReasons {
+    static final Reason CLOSED = of(Kind.CLOSED, "the node is closed");
+    static final Reason NOT_JOINED = of(
+            Kind.NOT_JOINED,
+            "no seed has responded: check that one is running and reachable, with the same cluster name and key");
+    static final Reason ISOLATED = of(
+            Kind.ISOLATED,
+            "no other member responds: check the network, or force the members to leave if they are gone for good");
+
+    private static final int MAX_NAMES = 5;
+
+    private HealthReasons() {}
+
+    static Reason nameConflict(Member holder) {
+        return of(
+                Kind.NAME_CONFLICT,
+                "the name " + holder.name() + " is already in use by the node at " + holder.address()
+                        + ": give each node a unique name");
+    }
+
+    static Reason lagging(long stalenessNanos) {
+        return of(
+                Kind.STATE_LAGGING,
+                String.format(
+                        Locale.ROOT,
+                        "replicated state was last known to be current %.1f s ago: check the network, the load of the hosts, and that writes do not exceed stateBytesPerSecond",
+                        stalenessNanos / 1e9));
+    }
+
+    static Reason unresolved(String name) {
+        return of(
+                Kind.ADDRESS_UNRESOLVED,
+                "the advertised name " + name
+                        + " has no address, so a local one is advertised for now: check the name and its DNS record");
+    }
+
+    /** Returns one reason for each kind of fault that these paths have. */
+    static List<Reason> of(List<PathStatus> degraded) {
+        List<PathStatus> paths = degraded.stream()
+                .sorted(Comparator.comparing(PathStatus::member))
+                .toList();
+        List<Reason> reasons = new ArrayList<>();
+        add(
+                reasons,
+                Kind.RELAYED,
+                paths,
+                path -> path.relay() != null,
+                some -> "traffic to " + names(some, path -> path.member() + " (through " + path.relay() + ")")
+                        + " is relayed: check the routes and firewalls between these members");
+        add(
+                reasons,
+                Kind.UDP_BLOCKED,
+                paths,
+                path -> path.udp() == Reachability.BLOCKED,
+                some -> "UDP to " + names(some, HealthReasons::withAddress)
+                        + " is blocked: open the port for UDP, or set transport to tcp");
+        add(
+                reasons,
+                Kind.TCP_BLOCKED,
+                paths,
+                path -> path.tcp() == Reachability.BLOCKED,
+                some -> "TCP to " + names(some, HealthReasons::withAddress)
+                        + " is blocked, which slows down large messages: open the port for TCP");
+        add(
+                reasons,
+                Kind.MTU_REDUCED,
+                paths,
+                PathStatus::isMtuReduced,
+                some -> "large UDP packets to " + names(some, PathStatus::member)
+                        + " are dropped: correct the MTU, or set maxPacketBytes to "
+                        + some.stream()
+                                .mapToInt(PathStatus::maxPacketBytes)
+                                .min()
+                                .orElseThrow());
+        return reasons;
+    }
+
+    private static void add(
+            List<Reason> reasons,
+            Kind kind,
+            List<PathStatus> paths,
+            Predicate<PathStatus> hasFault,
+            Function<List<PathStatus>, String> message) {
+        List<PathStatus> faulty = paths.stream().filter(hasFault).toList();
+        if (!faulty.isEmpty())
+            reasons.add(new Reason(kind, faulty.stream().map(PathStatus::member).toList(), message.apply(faulty)));
+    }
+
+    private static String withAddress(PathStatus path) {
+        return path.member() + " (" + path.address() + ")";
+    }
+
+    private static String names(List<PathStatus> paths, Function<PathStatus, String> name) {
+        return String.join(", ", paths.stream().limit(MAX_NAMES).map(name).toList())
+                + (paths.size() > MAX_NAMES ? " and " + (paths.size() - MAX_NAMES) + " more" : "");
+    }
+
+    private static Reason of(Kind kind, String message) {
+        return new Reason(kind, List.of(), message);
+    }
+}

@@ -1,0 +1,149 @@
+package dev.grapevine.testkit;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Status;
+import java.time.Duration;
+import java.util.List;
+
+class NodeHealthTest {
+    private static boolean allHealthy(SimulatedCluster cluster) {
+        return cluster.up().stream().allMatch(node -> node.health().status() == Status.HEALTHY);
+    }
+
+    private static Duration maxStaleness(SimulatedCluster cluster) {
+        return cluster.up().stream()
+                .map(node -> node.health().staleness())
+                .max(Duration::compareTo)
+                .orElseThrow();
+    }
+
+    private static List<Long> bytesSent(SimulatedCluster cluster) {
+        return cluster.up().stream()
+                .map(node -> node.metrics().get("sent_bytes_staleness"))
+                .toList();
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 3)
+    void anIdleClusterIsCurrentAtNoCost(SimulatedCluster cluster) {
+        cluster.node(0).state().lwwMap("m").put("k", new byte[50_000]);
+        cluster.runFor(ofSeconds(10));
+        List<Long> before = bytesSent(cluster);
+        cluster.always(
+                "current",
+                ofSeconds(60),
+                () -> allHealthy(cluster) && maxStaleness(cluster).toMillis() < 1_500);
+        assertThat(bytesSent(cluster)).isEqualTo(before);
+    }
+
+    @GrapevineTest(nodes = 8, seeds = 2)
+    void aBusyClusterIsCurrentAlthoughItsDigestsNeverMatch(SimulatedCluster cluster) {
+        cluster.loss(0.02);
+        for (int step = 0; step < 600; step++) {
+            for (Grapevine node : cluster.nodes())
+                node.state().lwwMap("m").put("k" + cluster.random().nextInt(50), new byte[step % 50 == 0 ? 5_000 : 20]);
+            cluster.runFor(ofMillis(50));
+            assertThat(cluster.nodes())
+                    .allSatisfy(node -> assertThat(node.health().isCurrent()).isTrue());
+        }
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 3)
+    void restartsAndCrashesOfOthersAreNoLag(SimulatedCluster cluster) {
+        for (int round = 0; round < 12; round++) {
+            for (Grapevine node : cluster.up()) {
+                node.state().nodeState().put("round", "r" + round);
+                node.state().lwwMap("m").put("k", "r" + round);
+            }
+            int victim = 1 + round % 4;
+            cluster.runFor(ofMillis(round));
+            if (round % 3 == 0) cluster.node(victim).close();
+            else cluster.crash(victim);
+            cluster.always(
+                    "current",
+                    ofSeconds(round % 2 * 8),
+                    () -> cluster.node(0).health().isCurrent());
+            cluster.start(victim);
+            cluster.always(
+                    "current", ofSeconds(8), () -> cluster.node(0).health().isCurrent());
+            assertThat(cluster.nodes())
+                    .allSatisfy(node -> assertThat(node.health().reasons()).isEmpty());
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void anIsolatedNodeLagsUntilThePartitionHeals(SimulatedCluster cluster) {
+        Fault partition = cluster.partition(2);
+        cluster.runFor(ofSeconds(30));
+        NodeHealth health = cluster.node(2).health();
+        assertThat(health.status()).isEqualTo(Status.DEGRADED);
+        assertThat(health.reasons())
+                .extracting(NodeHealth.Reason::kind)
+                .containsExactly(Kind.ISOLATED, Kind.STATE_LAGGING);
+        assertThat(health.staleness()).isBetween(ofSeconds(30), ofSeconds(32));
+        assertThat(cluster.node(2).metrics()).containsEntry("unhealthy_isolated", 1L);
+        assertThat(cluster.node(0).health().reasons()).isEmpty();
+        partition.heal();
+        cluster.eventually("healthy", ofSeconds(30), () -> allHealthy(cluster));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void packetsFromDuringAPauseDoNotMakeANodeCurrent(SimulatedCluster cluster) {
+        cluster.runFor(ofSeconds(5));
+        cluster.pause(2);
+        cluster.runFor(ofSeconds(10));
+        cluster.partition(2);
+        cluster.resume(2);
+        cluster.runFor(ofMillis(100));
+        assertThat(cluster.node(2).health().staleness()).isGreaterThan(ofSeconds(10));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void nodesThatAgreeWithEachOtherLagBehindAThird(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("n" + i).stateBytesPerSecond(i == 0 ? 1_024 : 1 << 20));
+        cluster.awaitJoined();
+        byte[] value = new byte[100_000];
+        cluster.random().nextBytes(value);
+        cluster.node(0).state().lwwMap("m").put("k", value);
+        cluster.runFor(ofSeconds(20));
+        for (Grapevine node : cluster.nodes().subList(1, 3)) {
+            assertThat(node.state().lwwMap("m").get("k")).isEmpty();
+            assertThat(node.health().reasons())
+                    .extracting(NodeHealth.Reason::kind)
+                    .containsExactly(Kind.STATE_LAGGING);
+            assertThat(node.health().staleness()).isBetween(ofSeconds(15), ofSeconds(22));
+        }
+        assertThat(cluster.node(0).health().reasons()).isEmpty();
+        cluster.eventually("healthy", ofSeconds(400), () -> allHealthy(cluster));
+        assertThat(cluster.node(1).state().lwwMap("m").get("k")).isPresent();
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void theLastMemberIsCurrentUnlessItsPeersHaveFailed(SimulatedCluster cluster) {
+        Grapevine last = cluster.node(0);
+        cluster.crash(1);
+        cluster.runFor(ofSeconds(20));
+        assertThat(last.health().has(Kind.ISOLATED)).isTrue();
+        last.forceLeave(cluster.node(1).name()).join();
+        assertThat(last.health()).isEqualTo(new NodeHealth(List.of(), Duration.ZERO));
+        cluster.runFor(ofSeconds(60));
+        cluster.start(1);
+        cluster.always("current", ofSeconds(10), () -> last.health().isCurrent());
+        last.close();
+        assertThat(last.health().status()).isEqualTo(Status.DOWN);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aNodeWhoseSeedsAreSilentHasNotJoined(SimulatedCluster cluster) {
+        cluster.crash(0);
+        cluster.restart(1);
+        cluster.runFor(ofSeconds(1));
+        assertThat(cluster.node(1).health().has(Kind.NOT_JOINED)).isTrue();
+        assertThat(cluster.node(1).health().isCurrent()).isFalse();
+    }
+}
