@@ -108,7 +108,7 @@ final class NodeLauncher {
                 binding.entropy(),
                 membership,
                 new RumorSettings(periodNanos, config.fanout, config.gossipMode, false),
-                store == null ? List.of() : store.addresses(),
+                store == null ? List.of() : store.knownPeers(),
                 config.protocolsFor(binding.heapBytes()).withPersistState(store != null),
                 config.transport));
     }

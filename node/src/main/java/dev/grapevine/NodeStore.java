@@ -1,5 +1,8 @@
 package dev.grapevine;
 
+import dev.grapevine.swim.KnownPeer;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
@@ -87,16 +90,18 @@ final class NodeStore implements AutoCloseable {
         log.append(List.of(new StorageRecord(key.bytes(), value)));
     }
 
-    /** Returns the persisted peer addresses. */
-    List<Address> addresses() {
+    /** Returns the persisted peers. Each is a line with its address and, except in old directories, its URL-encoded name. */
+    List<KnownPeer> knownPeers() {
         byte[] stored = metadata.get(ADDRESSES);
-        List<Address> addresses = new ArrayList<>();
+        List<KnownPeer> peers = new ArrayList<>();
         if (stored != null)
-            for (String text : new String(stored, StandardCharsets.UTF_8).split("\n")) {
-                Address address = Address.parse(text, 0);
-                if (address != null) addresses.add(address);
+            for (String line : new String(stored, StandardCharsets.UTF_8).split("\n")) {
+                String[] fields = line.split(" ", 2);
+                Address address = Address.parse(fields[0], 0);
+                String name = fields.length == 1 ? "" : URLDecoder.decode(fields[1], StandardCharsets.UTF_8);
+                if (address != null) peers.add(new KnownPeer(name, address));
             }
-        return addresses;
+        return peers;
     }
 
     private long fencingToken() {
@@ -108,9 +113,9 @@ final class NodeStore implements AutoCloseable {
 
     /** Persists the event if it is one that needs persisting. Called between two inputs of the machine. */
     void onEvent(Event event) {
-        if (event instanceof NodeEvent.KnownPeersChanged(List<Address> addresses)) {
+        if (event instanceof NodeEvent.KnownPeersChanged(List<KnownPeer> peers)) {
             StringBuilder text = new StringBuilder();
-            for (Address address : addresses) text.append(address).append('\n');
+            for (KnownPeer peer : peers) text.append(peer.address()).append(' ').append(URLEncoder.encode(peer.name(), StandardCharsets.UTF_8)).append('\n');
             put(ADDRESSES, text.toString().getBytes(StandardCharsets.UTF_8));
         } else if (event instanceof RingEvent.PersistToken(long token)) {
             put(

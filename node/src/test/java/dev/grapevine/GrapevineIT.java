@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.swim.KnownPeer;
 import static dev.grapevine.Clusters.TIMEOUT;
 import static dev.grapevine.Clusters.knows;
 import static dev.grapevine.Clusters.local;
@@ -208,7 +209,7 @@ class GrapevineIT {
             // The machine persists peer addresses at most once a minute, so write one directly.
             try (NodeStore store = new NodeStore(dataDirectory, Duration.ofDays(1))) {
                 assertThat(store.nextGeneration(0)).isEqualTo(first + 1);
-                store.onEvent(new NodeEvent.KnownPeersChanged(List.of(a.address())));
+                store.onEvent(new NodeEvent.KnownPeersChanged(List.of(new KnownPeer(a.name(), a.address()))));
             }
             try (Grapevine restarted = local("b").dataDirectory(dataDirectory).start()) {
                 restarted.awaitMembers(2, TIMEOUT);

@@ -229,6 +229,11 @@ public record Member(
      * taken over the address drops them.
      */
     public int nameTag() {
+        return nameTag(name);
+    }
+
+    /** Returns the {@link #nameTag()} of a member with this name. */
+    public static int nameTag(String name) {
         int tag = (int) hash(name);
         return tag == 0 ? 1 : tag;
     }

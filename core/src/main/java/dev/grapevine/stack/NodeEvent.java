@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.wire.MalformedPacketException.Reason;
@@ -18,12 +19,12 @@ public sealed interface NodeEvent extends Event {
     record InspectionRequested(long stream, String member) implements NodeEvent {}
 
     /**
-     * The peer addresses to persist for the next start. Published when they change, at an interval that grows to about
+     * The peers to persist for the next start. Published when they change, at an interval that grows to about
      * a minute.
      */
-    record KnownPeersChanged(List<Address> addresses) implements NodeEvent {
+    record KnownPeersChanged(List<KnownPeer> peers) implements NodeEvent {
         public KnownPeersChanged {
-            addresses = List.copyOf(addresses);
+            peers = List.copyOf(peers);
         }
     }
 }

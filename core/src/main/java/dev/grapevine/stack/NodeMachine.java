@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.transport.engine.TransportHost;
 import dev.grapevine.transport.engine.Transport;
@@ -199,12 +200,12 @@ public final class NodeMachine implements Machine {
     private void publishKnownPeers() {
         if (membership.version() == knownPeersVersion) return;
         knownPeersVersion = membership.version();
-        List<Address> addresses = new ArrayList<>();
+        List<KnownPeer> peers = new ArrayList<>();
         for (Member member : membership.members())
-            if (addresses.size() < MAX_KNOWN_PEERS
+            if (peers.size() < MAX_KNOWN_PEERS
                     && member.status() != Status.LEFT
-                    && !member.name().equals(settings.name())) addresses.add(member.address());
-        context.publish(new NodeEvent.KnownPeersChanged(addresses));
+                    && !member.name().equals(settings.name())) peers.addAll(KnownPeer.of(member));
+        context.publish(new NodeEvent.KnownPeersChanged(peers));
     }
 
     private void handleCommand(long id, Command command) {

@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Tags;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param tags metadata that all members receive
  * @param keys null for plaintext
  * @param secret 64 secret random bits, new for every start
- * @param knownPeers addresses from an earlier run, tried like seeds
+ * @param knownPeers members of an earlier run, tried like seeds
  */
 public record NodeSettings(
         String cluster,
@@ -31,7 +32,7 @@ public record NodeSettings(
         long secret,
         MembershipSettings membership,
         RumorSettings rumors,
-        List<Address> knownPeers,
+        List<KnownPeer> knownPeers,
         ProtocolSettings protocols,
         TransportSettings transport) {
     public NodeSettings {

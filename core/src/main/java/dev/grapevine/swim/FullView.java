@@ -15,6 +15,7 @@ final class FullView implements ViewStrategy {
 
     private final MembershipContext context;
     private final MemberList memberList;
+    private final SeedList seeds;
     private final SuspicionTracker suspicions;
     private final Prober prober;
     private final AntiEntropy antiEntropy;
@@ -24,12 +25,14 @@ final class FullView implements ViewStrategy {
     FullView(
             MembershipContext context,
             MemberList memberList,
+            SeedList seeds,
             SuspicionTracker suspicions,
             AntiEntropy antiEntropy,
             MemberAnnouncer announcer,
             JoinHandler joinHandler) {
         this.context = context;
         this.memberList = memberList;
+        this.seeds = seeds;
         this.suspicions = suspicions;
         this.prober = suspicions.prober;
         this.antiEntropy = antiEntropy;
@@ -115,7 +118,7 @@ final class FullView implements ViewStrategy {
 
     @Override
     public void contactSeed(Address seed, boolean udpFailed) {
-        Message join = new Message.Join(context.self.member, seed);
+        Message join = new Message.Join(context.self.member, seed, seeds.expectedNameTag(seed));
         context.send(seed, join);
         // TCP may get through where UDP is blocked.
         if (udpFailed)

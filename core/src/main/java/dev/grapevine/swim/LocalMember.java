@@ -323,9 +323,9 @@ final class LocalMember {
         context.publish(new MembershipEvent.NameConflict(winner, context.self.member, true, from.address()));
         if (!from.address().equals(winner.address()))
             context.send(winner.address(), new Message.NameConflict(context.self.member, ageMillis()));
-        List<Address> peers = new ArrayList<>(List.of(winner.address()));
+        List<KnownPeer> peers = new ArrayList<>(KnownPeer.of(winner));
         for (Member member : context.liveMembersExcept(self.name()))
-            if (peers.size() < MAX_KNOWN_PEERS) peers.add(member.address());
+            if (peers.size() < MAX_KNOWN_PEERS) peers.addAll(KnownPeer.of(member));
         memberList.dropAll("name conflict with " + winner.address());
         seeds.addKnownPeers(peers);
     }

@@ -39,8 +39,8 @@ public final class Membership {
         /** A command of the application. */
         record CommandReceived(MemberCommand command) implements Input {}
 
-        /** Addresses persisted by an earlier run, tried like seeds. */
-        record KnownPeers(List<Address> addresses) implements Input {}
+        /** Members persisted by an earlier run, tried like seeds. */
+        record KnownPeers(List<KnownPeer> peers) implements Input {}
 
         /** The result of a {@link Effect.Resolve}. */
         record Resolved(String host, int port, List<Address> addresses) implements Input {}
@@ -124,7 +124,7 @@ public final class Membership {
         joinHandler = new JoinHandler(context, memberList, prober, announcer);
         view = settings.partialView()
                 ? new PartialView(context, memberList, seeds, prober, antiEntropy)
-                : new FullView(context, memberList, suspicions, antiEntropy, announcer, joinHandler);
+                : new FullView(context, memberList, seeds, suspicions, antiEntropy, announcer, joinHandler);
         context.setView(view);
     }
 
@@ -147,7 +147,7 @@ public final class Membership {
                 announcer.onStreamFailed(sequence);
             }
             case Input.CommandReceived(MemberCommand command) -> onCommand(command);
-            case Input.KnownPeers(List<Address> addresses) -> seeds.addKnownPeers(addresses);
+            case Input.KnownPeers(List<KnownPeer> peers) -> seeds.addKnownPeers(peers);
             case Input.Resolved(String host, int port, List<Address> addresses) ->
                 seeds.onResolved(host, port, addresses);
             case Input.NewGeneration() -> self.supersede(context.self.member.generation());
@@ -194,10 +194,12 @@ public final class Membership {
     }
 
     private void onMessage(Route from, Message message) {
+        // The joiner remembers a member at this address, and belongs to another cluster for all we know.
+        if (message instanceof Message.Join join && join.receiver() != 0 && join.receiver() != context.self.member.nameTag()) return;
         if (!from.address().equals(context.self.member.address())) {
             if (context.health.onPacket(from.address())) antiEntropy.startCatchUp();
         }
-        if (message instanceof Message.Join(Member joiner, Address to)
+        if (message instanceof Message.Join(Member joiner, Address to, int receiver)
                 && joiner.generation() == context.self.member.generation()
                 && joiner.address().equals(context.self.member.address())) seeds.reachedSelf(from.address());
         view.onMessage(from, message, leaving);

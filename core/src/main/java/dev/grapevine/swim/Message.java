@@ -60,8 +60,17 @@ public sealed interface Message extends Encodable {
     /** The sender suspects this member and asks the receiver to probe it immediately. */
     record ConfirmRequest(String name, long generation, long incarnation) implements Message {}
 
-    /** Asks the node at {@code to} to admit the sender. The reply is an {@link Announce}. */
-    record Join(Member self, Address to) implements Message {}
+    /**
+     * Asks the node at {@code to} to admit the sender. The reply is an {@link Announce}.
+     *
+     * @param receiver the {@link Member#nameTag} of the only member that may accept it; 0 for any
+     */
+    record Join(Member self, Address to, int receiver) implements Message {
+        /** Creates a join that any member accepts. */
+        public Join(Member self, Address to) {
+            this(self, to, 0);
+        }
+    }
 
     /**
      * Announces new or returned members. The receiver forwards it within its range of name hashes; see {@link

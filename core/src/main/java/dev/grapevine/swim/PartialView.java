@@ -66,7 +66,7 @@ final class PartialView implements ViewStrategy {
             case Message.PingRequest request -> prober.onPingRequest(request, from);
             case Message.Nack nack -> prober.onNack(nack, from);
             case Message.MemberRecord(Member member) -> onMemberRecord(member, from);
-            case Message.Join(Member member, Address to) ->
+            case Message.Join(Member member, Address to, int receiver) ->
                 onOverlayMessage(member, new HyParView.Message.Join(), from);
             case Message.Overlay(Member member, HyParView.Message overlayMessage) ->
                 onOverlayMessage(member, overlayMessage, from);
@@ -190,7 +190,7 @@ final class PartialView implements ViewStrategy {
         context.send(
                 to,
                 message instanceof HyParView.Message.Join
-                        ? new Message.Join(self, to)
+                        ? new Message.Join(self, to, seeds.expectedNameTag(to))
                         : new Message.Overlay(self, message));
     }
 

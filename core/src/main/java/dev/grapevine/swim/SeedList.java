@@ -1,5 +1,7 @@
 package dev.grapevine.swim;
 
+import java.util.HashMap;
+import java.util.Map;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import java.util.ArrayList;
@@ -50,6 +52,7 @@ final class SeedList {
     private final int defaultPort; // this node's own port
     private final List<Seed> seeds = new ArrayList<>();
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
+    private final Map<Address, Integer> knownNameTags = new HashMap<>(); // of known peers; never iterated
     private boolean hasJoined;
     private boolean expectsSeeds; // announced, but not added yet
     private long coldStartTimeoutNanos = MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS;
@@ -155,9 +158,19 @@ final class SeedList {
         throw new IllegalArgumentException("seed must be HOST:PORT: " + name);
     }
 
-    /** Adds addresses from an earlier run. They are tried until this node is in a cluster. */
-    void addKnownPeers(List<Address> addresses) {
-        for (Address address : addresses) add(new Seed(false, address.host(), address.port(), List.of(address)));
+    /** Adds members that this node knew earlier. They are tried until it is in a cluster. */
+    void addKnownPeers(List<KnownPeer> peers) {
+        for (KnownPeer peer : peers) {
+            Address address = peer.address();
+            if (!peer.name().isEmpty()) knownNameTags.put(address, Member.nameTag(peer.name()));
+            add(new Seed(false, address.host(), address.port(), List.of(address)));
+        }
+    }
+
+    /** Returns the name tag of the only member that may accept a join at this address; 0 for any, as at a seed's. */
+    int expectedNameTag(Address address) {
+        for (Seed seed : seeds) if (seed.configured && seed.addresses.contains(address)) return 0;
+        return knownNameTags.getOrDefault(address, 0);
     }
 
     private void add(Seed added) {

@@ -1,5 +1,6 @@
 package dev.grapevine.recording;
 
+import dev.grapevine.swim.KnownPeer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -200,7 +201,7 @@ class EntryCodecTest {
         var rejoined = new MembershipEvent.Rejoined(V4, 9);
         Effects effects = new Effects();
         effects.add(new Effect.Publish(failed));
-        effects.add(new Effect.Publish(new NodeEvent.KnownPeersChanged(List.of(V4))));
+        effects.add(new Effect.Publish(new NodeEvent.KnownPeersChanged(List.of(new KnownPeer("b", V4)))));
         effects.add(new Effect.Publish(rejoined));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());

@@ -55,6 +55,7 @@ class MembershipMessageTest {
                 new Message.Nack(0xFFFF),
                 new Message.ConfirmRequest("a", 1, 2),
                 new Message.Join(member(1), address(2)),
+                new Message.Join(member(1), address(2), member(2).nameTag()),
                 new Message.Join(EXTREME_MEMBER, EXTREME_MEMBER.address()),
                 new Message.MemberRecord(EXTREME_MEMBER.withAlternateAddress(address(1))),
                 new Message.ObservedAddress(EXTREME_MEMBER.address()),

@@ -19,7 +19,7 @@ public final class EventText {
      */
     public static String of(Event event) {
         return switch (event) {
-            case NodeEvent.KnownPeersChanged(var addresses) -> "persists " + addresses.size() + " peer addresses";
+            case NodeEvent.KnownPeersChanged(var peers) -> "persists " + peers.size() + " peer addresses";
             case StateEvent.Persist(var items) -> "persists " + items.size() + " state entries";
             case TopicEvent.Delivered message ->
                 "receives message " + message.sequence() + " of "

@@ -1,5 +1,6 @@
 package dev.grapevine.sim.scenario;
 
+import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
@@ -68,7 +69,7 @@ final class NodeFactory implements MachineFactory {
                 start.random().nextLong(),
                 settings,
                 rumors,
-                knownPeers instanceof NodeEvent.KnownPeersChanged(List<Address> addresses) ? addresses : List.of(),
+                knownPeers instanceof NodeEvent.KnownPeersChanged(List<KnownPeer> peers) ? peers : List.of(),
                 protocolSettings,
                 transport);
         return new NodeMachine(node, start.random(), this::intern);
