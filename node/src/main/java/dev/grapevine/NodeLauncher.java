@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 final class NodeLauncher {
     private static final int MAX_INBOUND_STREAMS = 1_100; // above the protocol's own limit
 
-    private static final int MAX_OUTBOUND_STREAMS = 128; // the transport's pool, probes, and connections that are closing
+    private static final int MAX_OUTBOUND_STREAMS =
+            128; // the transport's pool, probes, and connections that are closing
 
     private static final int MAX_BUFFERED_BYTES = 32 << 20; // the largest message plus the data queued behind it
 

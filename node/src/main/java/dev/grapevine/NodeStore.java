@@ -1,8 +1,5 @@
 package dev.grapevine;
 
-import dev.grapevine.swim.KnownPeer;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
@@ -15,8 +12,11 @@ import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StorageRecord;
 import dev.grapevine.store.Key;
 import dev.grapevine.store.WriteAheadLog;
+import dev.grapevine.swim.KnownPeer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -115,7 +115,11 @@ final class NodeStore implements AutoCloseable {
     void onEvent(Event event) {
         if (event instanceof NodeEvent.KnownPeersChanged(List<KnownPeer> peers)) {
             StringBuilder text = new StringBuilder();
-            for (KnownPeer peer : peers) text.append(peer.address()).append(' ').append(URLEncoder.encode(peer.name(), StandardCharsets.UTF_8)).append('\n');
+            for (KnownPeer peer : peers)
+                text.append(peer.address())
+                        .append(' ')
+                        .append(URLEncoder.encode(peer.name(), StandardCharsets.UTF_8))
+                        .append('\n');
             put(ADDRESSES, text.toString().getBytes(StandardCharsets.UTF_8));
         } else if (event instanceof RingEvent.PersistToken(long token)) {
             put(

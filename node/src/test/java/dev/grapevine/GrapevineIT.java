@@ -1,6 +1,5 @@
 package dev.grapevine;
 
-import dev.grapevine.swim.KnownPeer;
 import static dev.grapevine.Clusters.TIMEOUT;
 import static dev.grapevine.Clusters.knows;
 import static dev.grapevine.Clusters.local;
@@ -19,6 +18,7 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.stack.NodeEvent;
+import dev.grapevine.swim.KnownPeer;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;

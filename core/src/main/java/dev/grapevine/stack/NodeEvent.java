@@ -1,9 +1,7 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.swim.KnownPeer;
-import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
-import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.swim.KnownPeer;
 import java.util.List;
 
 /** Events of a node besides {@link dev.grapevine.membership.MembershipEvent}. */

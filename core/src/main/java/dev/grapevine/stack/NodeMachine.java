@@ -1,14 +1,5 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.swim.KnownPeer;
-import dev.grapevine.transport.engine.TypedMessage;
-import dev.grapevine.transport.engine.TransportHost;
-import dev.grapevine.transport.engine.Transport;
-import dev.grapevine.transport.engine.Source;
-import dev.grapevine.transport.engine.Delivery;
-import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.CheckPath;
-import java.util.function.Predicate;
 import dev.grapevine.coordinates.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
@@ -31,24 +22,30 @@ import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateReplica;
+import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.Membership;
 import dev.grapevine.swim.Message;
 import dev.grapevine.swim.Route;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicProtocol;
+import dev.grapevine.transport.CheckPath;
 import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.engine.Delivery;
+import dev.grapevine.transport.engine.Source;
+import dev.grapevine.transport.engine.Transport;
+import dev.grapevine.transport.engine.TransportHost;
+import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
-import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.Handshake;
-import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
@@ -337,7 +334,8 @@ public final class NodeMachine implements Machine {
                     toMembership(new Membership.Input.Received(
                             new Route(from.replyTo(), from.exchange(), from.isTcp()), message));
                 case Inspection.Request(String member) -> {
-                    if (from.exchange() != 0) context.publish(new NodeEvent.InspectionRequested(from.exchange(), member));
+                    if (from.exchange() != 0)
+                        context.publish(new NodeEvent.InspectionRequested(from.exchange(), member));
                 }
                 case Encodable message -> protocols.onMessage(typed.type(), from.sender(), message, context);
             }
@@ -398,7 +396,7 @@ public final class NodeMachine implements Machine {
             case Membership.Effect.SendByStream(Address to, int sequence, Message message, long timeoutNanos) -> {
                 if (!(message instanceof Message.Join)) transport.exchange(to, sequence, typed(message), timeoutNanos);
                 else if (settings.transport().mode() != TransportMode.TCP) // otherwise it has gone that way already
-                    transport.sendToAnyProcess(to, typed(message), true);
+                transport.sendToAnyProcess(to, typed(message), true);
             }
             case Membership.Effect.DirectProbeFailed(Address peer) -> transport.verifyPath(peer);
             case Membership.Effect.Publish(MembershipEvent event) -> {
@@ -429,12 +427,14 @@ public final class NodeMachine implements Machine {
             transport.sendToAnyProcess(to.address(), typed(message), false);
         } else {
             // A ping without a digest is part of a bulk check or is relayed for another node.
-            if (message instanceof Message.Ping ping && ping.digest() != 0) protocols.beforeProbe(to.address(), context);
+            if (message instanceof Message.Ping ping && ping.digest() != 0)
+                protocols.beforeProbe(to.address(), context);
             // A failed member must hear of its failure to return, even if by now only TCP reaches it.
             boolean asksToReturn = message instanceof Message.MemberRecord(Member member)
                     && member.status() == Status.FAILED
                     && member.address().equals(to.address());
-            transport.send(to.address(), message.type(), message, asksToReturn ? Delivery.BEST_EFFORT : Delivery.DIRECT);
+            transport.send(
+                    to.address(), message.type(), message, asksToReturn ? Delivery.BEST_EFFORT : Delivery.DIRECT);
         }
     }
 

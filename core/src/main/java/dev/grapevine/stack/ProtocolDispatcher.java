@@ -1,9 +1,5 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.transport.engine.Transport;
-import dev.grapevine.transport.engine.Delivery;
-import dev.grapevine.transport.EncryptionMode;
-import java.util.function.IntToLongFunction;
 import dev.grapevine.aggregate.AggregateCommand;
 import dev.grapevine.aggregate.AggregateMessage;
 import dev.grapevine.aggregate.Aggregator;
@@ -42,6 +38,9 @@ import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicMessage;
 import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.topic.TopicSettings;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.engine.Delivery;
+import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
@@ -52,6 +51,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
@@ -126,7 +126,8 @@ final class ProtocolDispatcher {
             for (int i = 0; i < effects.size(); i++) {
                 switch (effects.get(i)) {
                     case Effect.Send<M>(Address to, M message, boolean isReliable) -> {
-                        if (!node.send(number, to, message, isReliable ? Delivery.RELIABLE : unreliable())) dispatch(new Input.SendFailed<>(to), node);
+                        if (!node.send(number, to, message, isReliable ? Delivery.RELIABLE : unreliable()))
+                            dispatch(new Input.SendFailed<>(to), node);
                     }
                     case Effect.Broadcast<M>(M message) ->
                         broadcast.dispatch(
@@ -220,7 +221,9 @@ final class ProtocolDispatcher {
                 TreeBroadcast.Message.class,
                 TreeBroadcast.Broadcast.class,
                 body -> TreeBroadcast.Message.decode(body, this::decode),
-                new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null || settings.transport().encryption() != EncryptionMode.REQUIRE));
+                new TreeBroadcast(
+                        protocols.stateBytesPerSecond(),
+                        settings.keys() == null || settings.transport().encryption() != EncryptionMode.REQUIRE));
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
         staleness = new Runner<>(
                 "staleness",
@@ -295,8 +298,10 @@ final class ProtocolDispatcher {
     /** Converts byte counts by wire type into a map by protocol name. */
     SortedMap<String, Long> byName(IntToLongFunction bytes) {
         long membership = 0;
-        for (int type = 0; type < FIRST_NUMBER; type++) if (type != Transport.MESSAGE_TYPE) membership += bytes.applyAsLong(type);
-        SortedMap<String, Long> named = new TreeMap<>(Map.of("membership", membership, "transport", bytes.applyAsLong(Transport.MESSAGE_TYPE)));
+        for (int type = 0; type < FIRST_NUMBER; type++)
+            if (type != Transport.MESSAGE_TYPE) membership += bytes.applyAsLong(type);
+        SortedMap<String, Long> named =
+                new TreeMap<>(Map.of("membership", membership, "transport", bytes.applyAsLong(Transport.MESSAGE_TYPE)));
         for (Runner<?, ?> runner : runners) named.put(runner.name, bytes.applyAsLong(runner.number));
         return named;
     }

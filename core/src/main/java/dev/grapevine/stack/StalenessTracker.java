@@ -88,7 +88,8 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
         updatePeers(context);
         switch (input) {
             case Input.CommandReceived(long id, DigestCompared compared) -> onCompared(compared, context, effects);
-            case Input.Received(Address from, Request request) -> effects.add(new Effect.Send<>(from, respond(request)));
+            case Input.Received(Address from, Request request) ->
+                effects.add(new Effect.Send<>(from, respond(request)));
             case Input.Received(Address from, Response response) -> onResponse(from, response, nowNanos);
             default -> {}
         }
@@ -135,7 +136,8 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
         lastAskedNanos = context.nowNanos();
         List<SequenceRange> ranges = state.syncRanges();
         int buckets = Math.clamp(ranges.size() / ORIGINS_PER_BUCKET, 1, StalenessMessage.MAX_BUCKETS);
-        for (Address peer : peers) effects.add(new Effect.Send<>(peer, new Request(lastAskedNanos, hashes(ranges, buckets))));
+        for (Address peer : peers)
+            effects.add(new Effect.Send<>(peer, new Request(lastAskedNanos, hashes(ranges, buckets))));
     }
 
     private Response respond(Request request) {

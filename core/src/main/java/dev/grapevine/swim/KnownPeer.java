@@ -1,8 +1,8 @@
 package dev.grapevine.swim;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import java.util.List;
-import dev.grapevine.core.Address;
 
 /**
  * A member that this node knew earlier, and can join through. Its address may belong to another application by now, so
@@ -13,6 +13,8 @@ import dev.grapevine.core.Address;
 public record KnownPeer(String name, Address address) {
     /** Returns one known peer for each address of the member. */
     public static List<KnownPeer> of(Member member) {
-        return member.addresses().stream().map(address -> new KnownPeer(member.name(), address)).toList();
+        return member.addresses().stream()
+                .map(address -> new KnownPeer(member.name(), address))
+                .toList();
     }
 }

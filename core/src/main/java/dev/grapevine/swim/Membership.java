@@ -1,6 +1,5 @@
 package dev.grapevine.swim;
 
-import java.util.function.Predicate;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.membership.Evidence;
@@ -11,6 +10,7 @@ import dev.grapevine.membership.OpenRing;
 import dev.grapevine.membership.Tags;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -195,7 +195,9 @@ public final class Membership {
 
     private void onMessage(Route from, Message message) {
         // The joiner remembers a member at this address, and belongs to another cluster for all we know.
-        if (message instanceof Message.Join join && join.receiver() != 0 && join.receiver() != context.self.member.nameTag()) return;
+        if (message instanceof Message.Join join
+                && join.receiver() != 0
+                && join.receiver() != context.self.member.nameTag()) return;
         if (!from.address().equals(context.self.member.address())) {
             if (context.health.onPacket(from.address())) antiEntropy.startCatchUp();
         }

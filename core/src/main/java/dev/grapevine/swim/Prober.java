@@ -1,11 +1,8 @@
 package dev.grapevine.swim;
 
-import java.util.function.Predicate;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
-import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Observation;
 import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.ProbeType;
@@ -19,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -447,7 +445,8 @@ final class Prober {
                         request.address(),
                         context.nowNanos + context.settings.probeIntervalNanos()));
         // Whoever has an unknown address may belong to another cluster, and would answer with its identity.
-        if (context.table.addresses.memberAt(request.address()) != null || !context.view().needsAgreement())
+        if (context.table.addresses.memberAt(request.address()) != null
+                || !context.view().needsAgreement())
             context.send(request.address(), new Message.Ping(relaySequence, request.target(), 0));
         context.timers.set(new Timer.RelayNack(relaySequence), context.nowNanos + timeout * 4 / 5);
     }

@@ -1,12 +1,12 @@
 package dev.grapevine.swim;
 
-import java.util.HashMap;
-import java.util.Map;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**

@@ -1,6 +1,5 @@
 package dev.grapevine.recording;
 
-import dev.grapevine.swim.KnownPeer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,6 +23,7 @@ import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;

@@ -10,6 +10,8 @@ import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Status;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class NodeHealthTest {
     private static boolean allHealthy(SimulatedCluster cluster) {
@@ -123,27 +125,43 @@ class NodeHealthTest {
         assertThat(cluster.node(1).state().lwwMap("m").get("k")).isPresent();
     }
 
-    @GrapevineTest(nodes = 3, seeds = 1)
-    void eachFaultOfAPathIsNamedUntilItEnds(SimulatedCluster cluster) {
-        assertReported(cluster, Kind.UDP_BLOCKED, cluster.dropUdp(2));
-        assertReported(cluster, Kind.TCP_BLOCKED, cluster.rejectTcp(2));
-        assertReported(cluster, Kind.RELAYED, cluster.disconnect(0, 2));
-        assertReported(cluster, Kind.MTU_REDUCED, cluster.limitMtu(1_252, 2));
+    @ParameterizedTest
+    @EnumSource(names = {"UDP_BLOCKED", "TCP_BLOCKED", "RELAYED", "MTU_REDUCED"})
+    void aFaultOfAPathIsNamedUntilItEnds(Kind kind) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.awaitJoined();
+            cluster.node(2).rpc().onRequest("echo", request -> request.respond("ok"));
+            assertReported(
+                    cluster,
+                    kind,
+                    switch (kind) {
+                        case UDP_BLOCKED -> cluster.dropUdp(2);
+                        case TCP_BLOCKED -> cluster.rejectTcp(2);
+                        case RELAYED -> cluster.disconnect(0, 2);
+                        default -> cluster.limitMtu(900, 2);
+                    });
+        }
     }
 
     private static void assertReported(SimulatedCluster cluster, Kind kind, Fault fault) {
         Grapevine node = cluster.node(0);
         String peer = cluster.node(2).name();
-        cluster.node(2).rpc().onRequest("echo", request -> request.respond("ok"));
         for (int second = 0; second < 60 && !node.health().has(kind); second++) {
-            for (int bytes : new int[] {1_250, 50_000}) node.rpc().request(peer, "echo", new byte[bytes]);
+            // Paths are tested when they are used: by a large message, and by a large packet.
+            node.rpc().request(peer, "echo", new byte[50_000]);
+            node.topic("t").publish(new byte[1_000]);
             cluster.runFor(ofSeconds(1));
         }
         NodeHealth health = node.health();
-        assertThat(health.reason(kind)).as("%s in %s", kind, health).get().extracting(NodeHealth.Reason::members).isEqualTo(List.of(peer));
+        assertThat(health.reason(kind))
+                .as("%s in %s", kind, health)
+                .get()
+                .extracting(NodeHealth.Reason::members)
+                .isEqualTo(List.of(peer));
         assertThat(health.status()).isEqualTo(Status.DEGRADED);
         cluster.runFor(ofSeconds(10));
-        cluster.always("current despite " + kind, ofSeconds(30), () -> node.health().isCurrent());
+        cluster.always(
+                "current despite " + kind, ofSeconds(30), () -> node.health().isCurrent());
         fault.heal();
         cluster.eventually("healthy after " + kind, Duration.ofMinutes(15), () -> allHealthy(cluster));
     }

@@ -187,7 +187,8 @@ public final class Transport {
      * @return false if it was dropped because too much is queued for that peer
      */
     public boolean send(Address to, int type, Encodable message, Delivery delivery) {
-        if (delivery != Delivery.RELIABLE && writer.add(to, type, message, delivery == Delivery.BEST_EFFORT)) return true;
+        if (delivery != Delivery.RELIABLE && writer.add(to, type, message, delivery == Delivery.BEST_EFFORT))
+            return true;
         TypedMessage typed = new TypedMessage(type, message);
         context.count(typed);
         Carrier reply = delivery == Delivery.DIRECT ? inbox.replyCarrier(to) : null;
@@ -316,7 +317,11 @@ public final class Transport {
 
     /** Handles a change of the member list, which the host already reflects; {@code before} is null for a join. */
     public void onMemberChanged(@Nullable Member before, Member member) {
-        if (before != null && context.host.memberAt(before.address()) == null) paths.remove(before.address());
+        if (before != null) {
+            // A path is known by a member's main address, which a dual-stack member may swap with its alternate.
+            Member holder = context.host.memberAt(before.address());
+            if (holder == null || !holder.address().equals(before.address())) paths.remove(before.address());
+        }
         Address address = member.address();
         boolean isSameProcess = before != null && before.generation() == member.generation();
         if (isSameProcess && before != null && before.isLive() == member.isLive()) return;

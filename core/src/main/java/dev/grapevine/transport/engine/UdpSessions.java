@@ -2,7 +2,6 @@ package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
-import dev.grapevine.core.Effects;
 import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Binding;
@@ -50,7 +49,7 @@ final class UdpSessions {
         final long sinceNanos;
         int bytes;
         long requestedNanos;
-        boolean hasJoin;
+        final List<byte[]> joins = new ArrayList<>(); // those of the bodies that any process may get
 
         PendingPackets(Address to, long nowNanos) {
             this.to = to;
@@ -136,7 +135,9 @@ final class UdpSessions {
         if (!envelope.isEncrypted()) return;
         Peer peer = peers.get(member.address());
         if (peer == null || peer.generation < member.generation())
-            peers.put(member.address(), new Peer(identity(member.nameTag(), member.generation()), member.generation(), List.of()));
+            peers.put(
+                    member.address(),
+                    new Peer(identity(member.nameTag(), member.generation()), member.generation(), List.of()));
     }
 
     /**
@@ -255,8 +256,8 @@ final class UdpSessions {
         }
         if (handshake.echo() != 0 && isCookie(from, handshake.echo())) markValidated(from);
         if (!untrusted) updatePeer(from, handshake);
-        List<byte[]> bodies =
-                packets != null && (packets.hasJoin || isExpected(packets.to, handshake)) ? packets.bodies : List.of();
+        List<byte[]> bodies = List.of();
+        if (packets != null) bodies = isExpected(packets.to, handshake.identity()) ? packets.bodies : packets.joins;
         int next = 0;
         if (handshake.cookie() != 0) {
             Handshake reply = newHandshake(handshake.cookie(), untrusted ? cookie(from, nowNanos) : 0);
@@ -267,14 +268,14 @@ final class UdpSessions {
         for (; next < bodies.size(); next++) transmit(from, Binding.REPLY, null, bodies.get(next), senderKeyId);
     }
 
-    /** Returns false if the handshake is from another process than the member that this node knows at the address. */
-    private boolean isExpected(Address address, Handshake handshake) {
+    /** Returns false if the identity is of another process than the member that this node knows at the address. */
+    private boolean isExpected(Address address, long identity) {
         int expected = envelope.isEncrypted() ? context.host.receiverTag(address) : 0;
-        return expected == 0 || expected == (int) (handshake.identity() >>> 32);
+        return expected == 0 || expected == (int) (identity >>> 32);
     }
 
     private void updatePeer(Address address, Handshake handshake) {
-        if (envelope.isEncrypted() && isExpected(address, handshake))
+        if (envelope.isEncrypted() && isExpected(address, handshake.identity()))
             peers.put(address, new Peer(handshake.identity(), handshake.generation(), handshake.keyIds()));
     }
 
@@ -350,6 +351,8 @@ final class UdpSessions {
     void send(Address to, ByteBuffer body, boolean isJoin) {
         boolean isReply = to.equals(sender);
         Peer peer = isReply ? null : peers.get(to);
+        // It may be from a handshake with a stranger, before this node had learned of the member at that address.
+        if (peer != null && !isExpected(to, peer.identity)) peer = null;
         int size = body.remaining() + envelope.overheadBytes();
         if (isJoin || size > allowance(to) || envelope.isEncrypted() && !isReply && peer == null) {
             buffer(to, body, isJoin);
@@ -376,7 +379,7 @@ final class UdpSessions {
         }
         if (packets.requestedNanos != nowNanos) startHandshake(to, cookie);
         packets.requestedNanos = nowNanos;
-        packets.hasJoin |= isJoin;
+        if (isJoin) packets.joins.add(body);
         packets.bodies.add(body);
         packets.bytes += body.length;
         pendingBytes += body.length;
@@ -409,6 +412,7 @@ final class UdpSessions {
     private void finishAndSend(
             Address to, ByteBuffer packet, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
         envelope.finishPacket(packet, 0, binding, hasHandshake, boundTo, keyId);
-        context.effects.add(new Effect.SendDatagram(to.equals(sender) ? source : context.socketAddress(to), packet.flip()));
+        context.effects.add(
+                new Effect.SendDatagram(to.equals(sender) ? source : context.socketAddress(to), packet.flip()));
     }
 }

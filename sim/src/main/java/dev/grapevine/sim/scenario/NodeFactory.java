@@ -1,7 +1,5 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.swim.KnownPeer;
-import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
@@ -18,6 +16,7 @@ import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
+import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.swim.Membership;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.TransportSettings;
