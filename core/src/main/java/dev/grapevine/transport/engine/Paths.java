@@ -1,5 +1,6 @@
 package dev.grapevine.transport.engine;
 
+import dev.grapevine.membership.Member;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Timers;
 import dev.grapevine.transport.PathStatus;
@@ -83,7 +84,9 @@ final class Paths {
     /** Returns the path to a member, which is created if necessary; null if no member has this address. */
     private @Nullable Path open(Address peer) {
         Path path = paths.get(peer);
-        if (path != null || context.host.memberAt(peer) == null) return path;
+        if (path != null) return path;
+        Member member = context.host.memberAt(peer);
+        if (member == null || !member.address().equals(peer)) return null;
         Carrier carrier = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? Carrier.TCP : preferred;
         int token;
         do token = context.newToken();

@@ -110,7 +110,8 @@ final class TransportContext {
         if (advertised.v6() == self.address().v6() || self.alternateAddress() != null) return advertised;
         Member member = host.memberAt(advertised);
         Address alternate = member == null ? null : member.alternateAddress();
-        return alternate == null || alternate.v6() == advertised.v6() ? advertised : alternate;
+        if (member == null || alternate == null) return advertised;
+        return alternate.equals(advertised) ? member.address() : alternate; // the member may have swapped the two
     }
 
     /** Returns the address under which the protocols know the sender of a datagram. */
