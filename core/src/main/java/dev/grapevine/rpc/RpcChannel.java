@@ -14,9 +14,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reliable, ordered channel of frames to one peer. Small frames use UDP. If a frame is too large or an ack is
- * overdue, all unacked frames are retransmitted in order over TCP (go-back-N), and later frames follow them there. The
- * receiver drops duplicates, and reorders frames within the UDP window.
+ * A reliable, ordered channel of frames to one peer. Small frames are sent with best effort. If a frame is too large or an ack is
+ * overdue, all unacked frames are retransmitted in order with reliable delivery (go-back-N), and later frames follow them. The
+ * receiver drops duplicates, and reorders frames within the best-effort window.
  */
 final class RpcChannel {
     /** A timer callback. It must reschedule or remove its own alarm. */
@@ -47,14 +47,14 @@ final class RpcChannel {
 
     // Send windows: the maximum payload bytes in flight, except for a single larger frame. The node buffers 2 to 4
     // MiB per peer's stream, and a socket's receive buffer holds the datagrams of a few peers.
-    private static final long TCP_WINDOW_BYTES = 1 << 20;
-    private static final long UDP_WINDOW_BYTES = 32 << 10;
-    private static final long MAX_EARLY_BYTES = 2 * UDP_WINDOW_BYTES; // a window with its headers
+    private static final long RELIABLE_WINDOW_BYTES = 1 << 20;
+    private static final long BEST_EFFORT_WINDOW_BYTES = 32 << 10;
+    private static final long MAX_EARLY_BYTES = 2 * BEST_EFFORT_WINDOW_BYTES; // a window with its headers
 
     private static final long ACK_DELAY_NANOS = 20_000_000;
     private static final long ACK_TIMEOUT_NANOS = 250_000_000;
-    private static final long MIN_TCP_FALLBACK_NANOS = 100_000_000;
-    private static final long MAX_TCP_FALLBACK_NANOS = 60_000_000_000L;
+    private static final long MIN_FALLBACK_NANOS = 100_000_000;
+    private static final long MAX_FALLBACK_NANOS = 60_000_000_000L;
     private static final long MIN_BACKOFF_NANOS = 20_000_000;
     private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
 
@@ -79,10 +79,10 @@ final class RpcChannel {
     private long lastSequence;
     private long lastAccepted;
     private long inFlightBytes;
-    private boolean byStream;
-    private boolean peerByStream;
-    private long tcpFallbackNanos; // how long TCP replaces UDP after a loss; doubles until a UDP frame is acked
-    private long tcpFallbackUntilNanos;
+    private boolean isReliable;
+    private boolean isPeerReliable;
+    private long fallbackNanos; // how long frames go reliably after a loss; doubles until a best-effort one is acked
+    private long fallbackUntilNanos;
     private long ackDueNanos = Long.MAX_VALUE; // deadline of the delayed ack, unless a frame piggybacks it first
     private long backoffNanos;
     private long backoffUntilNanos;
@@ -136,22 +136,22 @@ final class RpcChannel {
     void flush(ProtocolContext context, List<Effect<RpcMessage>> effects) {
         long now = context.nowNanos();
         if (unacked.isEmpty()) {
-            byStream = now < tcpFallbackUntilNanos;
-        } else if (!byStream && now - unacked.element().sentNanos >= ACK_TIMEOUT_NANOS) {
-            tcpFallbackNanos = Math.clamp(2 * tcpFallbackNanos, MIN_TCP_FALLBACK_NANOS, MAX_TCP_FALLBACK_NANOS);
-            tcpFallbackUntilNanos = now + tcpFallbackNanos;
-            retransmitOverTcp();
+            isReliable = now < fallbackUntilNanos;
+        } else if (!isReliable && now - unacked.element().sentNanos >= ACK_TIMEOUT_NANOS) {
+            fallbackNanos = Math.clamp(2 * fallbackNanos, MIN_FALLBACK_NANOS, MAX_FALLBACK_NANOS);
+            fallbackUntilNanos = now + fallbackNanos;
+            retransmitReliably();
         }
         while (!unsent.isEmpty() && now >= backoffUntilNanos && unacked.size() < MAX_UNACKED_FRAMES) {
             Frame next = unsent.element();
             if (next.expiryNanos <= now) releasePayload(next);
-            if (byStream && inFlightBytes > 0 && inFlightBytes + next.bytes > TCP_WINDOW_BYTES) break;
+            if (isReliable && inFlightBytes > 0 && inFlightBytes + next.bytes > RELIABLE_WINDOW_BYTES) break;
             if (next.sequence == 0) next.sequence = ++lastSequence;
-            RpcMessage message = message(next.sequence, next.body, byStream);
-            if (!byStream
+            RpcMessage message = message(next.sequence, next.body, isReliable);
+            if (!isReliable
                     && (message.sizeBytes() > context.maxDatagramBytes()
-                            || inFlightBytes + next.bytes > UDP_WINDOW_BYTES)) {
-                retransmitOverTcp();
+                            || inFlightBytes + next.bytes > BEST_EFFORT_WINDOW_BYTES)) {
+                retransmitReliably();
                 continue;
             }
             unacked.add(unsent.remove());
@@ -164,7 +164,7 @@ final class RpcChannel {
         if (now >= ackDueNanos) sendAck(effects);
         long due = ackDueNanos;
         if (!unsent.isEmpty() && backoffUntilNanos > now) due = Math.min(due, backoffUntilNanos);
-        if (!byStream && !unacked.isEmpty()) due = Math.min(due, unacked.element().sentNanos + ACK_TIMEOUT_NANOS);
+        if (!isReliable && !unacked.isEmpty()) due = Math.min(due, unacked.element().sentNanos + ACK_TIMEOUT_NANOS);
         // An early alarm is cheaper than rescheduling for every frame.
         if (due < alarm.atNanos() || alarm.atNanos() <= now) timers.set(alarm, due);
     }
@@ -172,36 +172,36 @@ final class RpcChannel {
     /** Sends a bare ack, which also carries this node's session. */
     void sendAck(List<Effect<RpcMessage>> effects) {
         ackDueNanos = Long.MAX_VALUE;
-        send(message(0, new Body.Empty(), peerByStream), effects);
+        send(message(0, new Body.Empty(), isPeerReliable), effects);
     }
 
-    private RpcMessage message(long sequence, Body body, boolean byStream) {
-        return new RpcMessage(self, session, peerSession, byStream, sequence, lastAccepted, body);
+    private RpcMessage message(long sequence, Body body, boolean isReliable) {
+        return new RpcMessage(self, session, peerSession, isReliable, sequence, lastAccepted, body);
     }
 
     private void send(RpcMessage message, List<Effect<RpcMessage>> effects) {
-        effects.add(new Effect.Send<>(address, message, message.byStream()));
+        effects.add(new Effect.Send<>(address, message, message.isReliable()));
     }
 
-    /** Requeues all unacked frames for retransmission over TCP. */
-    private void retransmitOverTcp() {
+    /** Requeues all unacked frames for reliable delivery. */
+    private void retransmitReliably() {
         while (!unacked.isEmpty()) {
             Frame frame = unacked.removeLast();
             frame.sent = false;
             unsent.addFirst(frame);
         }
         inFlightBytes = 0;
-        byStream = true;
+        isReliable = true;
     }
 
     /**
-     * Handles a stream failure.
+     * Handles a failure of reliable delivery.
      *
      * @param retry whether to retry with backoff, or only after {@link #resume}
      */
     void onSendFailed(boolean retry, long nowNanos) {
-        if (!byStream || unsent.isEmpty() && unacked.isEmpty()) return;
-        retransmitOverTcp();
+        if (!isReliable || unsent.isEmpty() && unacked.isEmpty()) return;
+        retransmitReliably();
         backoffNanos = Math.clamp(2 * backoffNanos, MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
         backoffUntilNanos = retry ? nowNanos + backoffNanos : Long.MAX_VALUE;
     }
@@ -222,7 +222,7 @@ final class RpcChannel {
     /** Handles a cumulative ack. */
     void onAck(long sequence) {
         backoffNanos = 0;
-        if (!byStream && !unacked.isEmpty() && unacked.element().sequence <= sequence) tcpFallbackNanos = 0;
+        if (!isReliable && !unacked.isEmpty() && unacked.element().sequence <= sequence) fallbackNanos = 0;
         while (!unacked.isEmpty() && unacked.element().sequence <= sequence) releasePayload(unacked.remove());
     }
 
@@ -231,7 +231,7 @@ final class RpcChannel {
      * retransmitted after the gap.
      */
     void receive(RpcMessage message, long nowNanos) {
-        peerByStream = message.byStream();
+        isPeerReliable = message.isReliable();
         ackDueNanos = Math.min(ackDueNanos, nowNanos + ACK_DELAY_NANOS);
         if (message.sequence() <= lastAccepted || early.containsKey(message.sequence())) return;
         if (message.sequence() == lastAccepted + 1) inSequence = message.body();

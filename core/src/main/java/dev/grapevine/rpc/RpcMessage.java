@@ -14,11 +14,12 @@ import java.util.List;
  * @param from the sender's name
  * @param session the sender's session, which scopes {@code sequence}
  * @param to the receiver's session, which scopes {@code ack}
- * @param byStream whether the frame travels over TCP; if so, its ack does too
+ * @param isReliable whether the frame is sent with reliable delivery; if so, its ack is too
  * @param sequence of this frame, from 1; 0 for a bare ack
  * @param ack the highest sequence that the sender has accepted from the receiver
  */
-public record RpcMessage(String from, Session session, Session to, boolean byStream, long sequence, long ack, Body body)
+public record RpcMessage(
+        String from, Session session, Session to, boolean isReliable, long sequence, long ack, Body body)
         implements Encodable {
     /** Maximum payload size of a request or response. */
     public static final int MAX_PAYLOAD_BYTES = 16 << 20;
@@ -64,12 +65,12 @@ public record RpcMessage(String from, Session session, Session to, boolean byStr
         String sender = f.string(from, 1, Member.MAX_NAME_BYTES);
         Session senderSession = session.visitFields(f);
         Session receiverSession = to.visitFields(f);
-        boolean stream = f.flag(byStream);
+        boolean reliable = f.flag(isReliable);
         long frameSequence = f.varint(sequence);
         long acked = f.varint(ack);
         Body visitedBody = visitBody(f.typeTag(body, BODIES), f);
         return f.isReading()
-                ? new RpcMessage(sender, senderSession, receiverSession, stream, frameSequence, acked, visitedBody)
+                ? new RpcMessage(sender, senderSession, receiverSession, reliable, frameSequence, acked, visitedBody)
                 : this;
     }
 

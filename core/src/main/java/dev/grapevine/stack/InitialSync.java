@@ -97,12 +97,11 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 waits.add(new Wait(id, deadlineNanos, new LinkedHashMap<>()));
                 asked.clear(); // this caller needs fresh responses
             }
-            case Input.Received(Address from, Request(boolean byStream)) -> {
+            case Input.Received(Address from, Request(boolean isReliable)) -> {
                 start(context);
                 removeEndedMembers(context);
                 Response response = response(context);
-                effects.add(new Effect.Send<>(
-                        from, response, byStream));
+                effects.add(new Effect.Send<>(from, response, isReliable));
             }
             case Input.Received(Address from, Response response) -> onResponse(from, response, context);
             case Input.MembershipChanged(MemberChanged change) -> {
@@ -300,10 +299,10 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         return waits.stream().allMatch(wait -> wait.targets.containsKey(peer));
     }
 
-    // Most responses fit in a datagram, which saves a connection. TCP gets through heavy loss.
+    // Most responses fit in a datagram, which saves a connection. Reliable delivery gets through heavy loss.
     private void ask(Address peer, List<Effect<SyncMessage>> effects) {
-        boolean byStream = unanswered.contains(peer);
-        if (asked.add(peer)) effects.add(new Effect.Send<>(peer, new Request(byStream), byStream));
+        boolean isReliable = unanswered.contains(peer);
+        if (asked.add(peer)) effects.add(new Effect.Send<>(peer, new Request(isReliable), isReliable));
     }
 
     private static int requiredResponses(ProtocolContext context) {

@@ -12,8 +12,8 @@ sealed interface SyncMessage extends Encodable {
     /** Maximum number of in-sync members that a response names. */
     int MAX_IN_SYNC = 8;
 
-    /** Asks for a {@link Response}, over TCP if {@code byStream}. */
-    record Request(boolean byStream) implements SyncMessage {}
+    /** Asks for a {@link Response}, with reliable delivery if {@code isReliable}. */
+    record Request(boolean isReliable) implements SyncMessage {}
 
     /**
      * What the sender has.
@@ -60,7 +60,7 @@ sealed interface SyncMessage extends Encodable {
     @Override
     default SyncMessage visitFields(Fields f) {
         return switch (f.typeTag(this, Examples.ALL)) {
-            case Request(boolean byStream) -> new Request(f.flag(byStream));
+            case Request(boolean isReliable) -> new Request(f.flag(isReliable));
             case Response(boolean isInSync, List<Identity> inSync, boolean knowsPossibly, List<ProtocolRange> ranges) ->
                 new Response(
                         f.flag(isInSync),

@@ -465,17 +465,17 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         send(to, message, false);
     }
 
-    /** Sends a message; {@code stream} forces TCP, for messages that must not be lost or reordered. */
-    void send(Address to, StateMessage message, boolean stream) {
-        send(to, message, stream, false);
+    /** Sends a message; {@code isReliable} if it must not be lost or reordered. */
+    void send(Address to, StateMessage message, boolean isReliable) {
+        send(to, message, isReliable, false);
     }
 
     /** Sends a message that may be part of the peer's catch-up; see {@link CatchUpTracker}. */
-    void send(Address to, StateMessage message, boolean stream, boolean isCatchUp) {
+    void send(Address to, StateMessage message, boolean isReliable, boolean isCatchUp) {
         Encoded encoded = Encoded.of(message);
         if (isCatchUp) chargeCatchUp(encoded.sizeBytes());
         else charge(encoded.sizeBytes());
-        effects.add(new Effect.Send<>(to, encoded, stream));
+        effects.add(new Effect.Send<>(to, encoded, isReliable));
     }
 
     void charge(int bytes) {

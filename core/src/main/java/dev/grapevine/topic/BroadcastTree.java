@@ -94,9 +94,9 @@ final class BroadcastTree {
         if (!requested) {
             log.pushedNanos = context.nowNanos;
             // Small messages are late because of queueing, and waiting longer for them would only add latency.
-            boolean byStream = payload.bytes().length > context.node().maxDatagramBytes();
+            boolean isLarge = payload.bytes().length > context.node().maxDatagramBytes();
             long waited =
-                    byStream && missing != null ? Math.min(MAX_LAG_NANOS, context.nowNanos - missing.sinceNanos) : 0;
+                    isLarge && missing != null ? Math.min(MAX_LAG_NANOS, context.nowNanos - missing.sinceNanos) : 0;
             log.lagNanos = Math.max(waited, log.lagNanos * 7 / 8);
         }
         if (!requested && !crossedPrune(log, from) || missing != null && missing.graft) {

@@ -63,7 +63,7 @@ final class Sender {
         long due = context.nowNanos
                 + context.adaptiveTimeout(
                         log.isReliable() ? context.settings.ackTimeoutNanos() : context.settings.graftTimeoutNanos())
-                + tcpAllowanceNanos(message);
+                + reliableAllowanceNanos(message);
         PeerLink link = context.peer(to);
         link.push(new PeerLink.InFlight(log.key, sequence, message.bytes.length, context.nowNanos, due));
         if (due < link.retryNanos) retryAt(link, due);
@@ -74,8 +74,8 @@ final class Sender {
         context.timers.set(new Timer.Retry(link.address), nanos);
     }
 
-    // Returns the extra timeout for a message that goes over TCP, which retransmits by itself.
-    private long tcpAllowanceNanos(PublisherLog.Retained message) {
+    // Returns the extra timeout for a message that goes reliably, so that the transport retransmits it.
+    private long reliableAllowanceNanos(PublisherLog.Retained message) {
         return message.bytes.length <= context.node().maxDatagramBytes()
                 ? 0
                 : 5_000_000_000L + message.bytes.length * 4_000L;
@@ -101,7 +101,7 @@ final class Sender {
             }
             // The message is already in flight: the request crossed it or is a duplicate.
             long responseNanos =
-                    context.withDelay(context.settings.requestTimeoutNanos() / 2) + tcpAllowanceNanos(message);
+                    context.withDelay(context.settings.requestTimeoutNanos() / 2) + reliableAllowanceNanos(message);
             PeerLink.InFlight pending = link.newest(log.key, sequence, sequence);
             boolean pushed = pending != null
                     && context.nowNanos - pending.sentNanos < context.withDelay(context.settings.ackDelayNanos() / 2);

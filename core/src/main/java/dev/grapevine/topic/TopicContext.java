@@ -147,7 +147,7 @@ final class TopicContext {
     // ---- effects
 
     /**
-     * Sends a message over UDP if it fits, otherwise over TCP. Content transfers always use TCP, because a lost request
+     * Sends a message with best effort if it fits a packet, otherwise reliably. Content transfers always go reliably, because a lost request
      * would cost seconds. Other messages are batched until the next tick. A pushed payload is paced: it waits briefly
      * if a packet has just gone to that peer, and up to four times as long in a burst. Anti-entropy messages are sent
      * immediately, so that they share the packet of a probe's ack.

@@ -1,6 +1,5 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.transport.engine.TypedMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.aggregate.AggregateCommand;
@@ -28,6 +27,9 @@ import dev.grapevine.swim.Message;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.topic.TopicMessage;
+import dev.grapevine.transport.engine.Transport;
+import dev.grapevine.transport.engine.TransportMessages;
+import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
@@ -94,7 +96,8 @@ class ExtremeValuesTest {
         /** Returns the packet that identifies the sender on a stream. */
         byte[] senderPacket(int node) {
             return packet(
-                    0, new Message.MemberRecord(nodes.get(node).membership().self()));
+                    Transport.MESSAGE_TYPE,
+                    TransportMessages.sender(nodes.get(node).membership().self().address()));
         }
 
         private void useAllProtocols(int node) {
@@ -182,7 +185,9 @@ class ExtremeValuesTest {
                 body.position(body.position() + length);
                 Object message = protocols.hasProtocol(type)
                         ? protocols.decode(type, fields)
-                        : Message.decode(type, fields, member -> member);
+                        : type == Transport.MESSAGE_TYPE
+                                ? TransportMessages.decode(fields)
+                                : Message.decode(type, fields, member -> member);
                 if (message == null) continue;
                 samples.putIfAbsent(type + " " + shape(message), new Sample(from, to, type, message));
             }
@@ -223,6 +228,8 @@ class ExtremeValuesTest {
                         .noneMatch(sample -> shape(sample.message()).equals(shape(message))))
                     all.put("unsent " + shape(message), new Sample(2, 1, type, message));
         });
+        for (Encodable message : TransportMessages.rareOnes(Address.ipv4(0x0A00_0001, 7946)))
+            all.put("unsent " + shape(message), new Sample(2, 1, Transport.MESSAGE_TYPE, message));
         return all;
     }
 

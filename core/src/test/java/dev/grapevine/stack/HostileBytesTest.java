@@ -1,6 +1,5 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.transport.PacketsRejected;
 import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.member;
 import static dev.grapevine.swim.Members.random;
@@ -16,6 +15,7 @@ import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message;
+import dev.grapevine.transport.PacketsRejected;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Binding;
@@ -238,10 +238,43 @@ class HostileBytesTest {
                 .flip();
     }
 
+    private void accept(NodeMachine node, long stream) {
+        handle(node, new Input.StreamAccepted(stream, address(7)));
+        handle(
+                node,
+                new Input.StreamBytes(
+                        stream, TestPackets.clientHello(node.settings().cluster())));
+    }
+
+    @Test
+    void unauthenticatedStreamsAreLimitedInNumberAndTime() {
+        NodeMachine node = nodeWithMembers(null);
+        accept(node, -1);
+        handle(node, new Input.StreamBytes(-1, frame(packet(null, 1))));
+        for (long id = -2; id >= -1_000; id--) node.handle(new Input.StreamAccepted(id, address(9)), 2, effects);
+        assertThat(effects.list()).as("the oldest are evicted").hasSize(999 - 256);
+        effects.clear();
+        // Trickling bytes does not keep a stream open.
+        node.handle(new Input.StreamBytes(-1_000, ByteBuffer.wrap(new byte[1])), 2 * NodeNet.SECOND, effects);
+        node.handle(new Input.Tick(), 2 + 3 * NodeNet.SECOND, effects);
+        assertThat(effects.list().stream().filter(Effect.CloseStream.class::isInstance))
+                .hasSize(256)
+                .contains(new Effect.CloseStream(-1_000))
+                .doesNotContain(new Effect.CloseStream(-1));
+    }
+
+    @Test
+    void anUnauthenticatedStreamThatDeclaresALargePacketIsClosed() {
+        NodeMachine node = nodeWithMembers(null);
+        accept(node, -1);
+        node.handle(new Input.StreamBytes(-1, ByteBuffer.allocate(4).putInt(0, 1 << 20)), 2, effects);
+        assertThat(effects.list()).containsExactly(new Effect.CloseStream(-1));
+    }
+
     @Test
     void aBadPacketClosesItsStream() {
         NodeMachine node = nodeWithMembers(null);
-        handle(node, new Input.StreamAccepted(-1, address(7)));
+        accept(node, -1);
         byte[] bad = packet(null, 1, new Message.MemberRecord(member(99)));
         bad[bad.length - 1] ^= 1;
         node.handle(new Input.StreamBytes(-1, frame(bad)), 2, effects);
@@ -261,7 +294,8 @@ class HostileBytesTest {
         NodeMachine node = nodeWithMembers(null);
         List<Member> before = node.membership().members();
         for (long stream = -1; stream > -20_000; stream--) {
-            handle(node, new Input.StreamAccepted(stream, address(7)));
+            if (random.nextBoolean()) accept(node, stream);
+            else handle(node, new Input.StreamAccepted(stream, address(7)));
             for (int i = random.nextInt(4); i >= 0; i--) {
                 byte[] noise = corrupt(samplePacket(null, random), random);
                 handle(
@@ -281,7 +315,7 @@ class HostileBytesTest {
         ByteBuffer chunk = ByteBuffer.allocate(1 << 20);
         int closed = 0;
         for (long stream = -1; stream >= -64; stream--) {
-            handle(node, new Input.StreamAccepted(stream, address(7)));
+            accept(node, stream);
             handle(node, new Input.StreamBytes(stream, frame(packet(null, 1)))); // authenticates the stream
             for (int i = 0; i < 8; i++) {
                 node.handle(new Input.StreamBytes(stream, (i == 0 ? firstChunk : chunk).duplicate()), 2, effects);
@@ -294,7 +328,7 @@ class HostileBytesTest {
         assertThat(node.badPackets(Reason.TOO_LARGE)).isEqualTo(closed);
         // Closing frees the memory.
         for (long stream = -1; stream >= -64; stream--) handle(node, new Input.StreamClosed(stream, CloseReason.LOCAL));
-        handle(node, new Input.StreamAccepted(-100, address(7)));
+        accept(node, -100);
         handle(node, new Input.StreamBytes(-100, frame(packet(null, 1, new Message.MemberRecord(member(99))))));
         assertThat(node.membership().members()).contains(member(99));
     }

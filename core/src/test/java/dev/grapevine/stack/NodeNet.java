@@ -1,6 +1,5 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.transport.engine.FrameDecoder;
 import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.random;
 
@@ -18,14 +17,17 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.FrameDecoder;
 import dev.grapevine.wire.EncryptionKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Complete nodes in simulated time, on a lossless network with a delay of 1 ms. */
@@ -47,6 +49,7 @@ class NodeNet {
     final List<NodeMachine> nodes = new ArrayList<>();
     private final PriorityQueue<Arrival> inFlight = new PriorityQueue<>();
     private final Map<StreamEnd, StreamEnd> streams = new HashMap<>(); // never iterated, so hash order does not matter
+    private final Set<StreamEnd> greeted = new HashSet<>();
     private final Effects effects = new Effects();
     int isolated = -1; // no packet reaches or leaves this node
     private long now;
@@ -170,7 +173,9 @@ class NodeNet {
                 StreamEnd peer = streams.get(new StreamEnd(node, stream));
                 if (peer == null) return;
                 byte[] frame = bytes.array();
-                sent(node, peer.node(), Arrays.copyOfRange(frame, FrameDecoder.HEADER_BYTES, frame.length));
+                boolean isHello = greeted.add(new StreamEnd(node, stream));
+                if (!isHello)
+                    sent(node, peer.node(), Arrays.copyOfRange(frame, FrameDecoder.HEADER_BYTES, frame.length));
                 schedule(peer.node(), 1, new Input.StreamBytes(peer.stream(), bytes));
                 schedule(node, 1, new Input.StreamDrained(stream));
             }

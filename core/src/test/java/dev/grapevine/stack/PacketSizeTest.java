@@ -16,12 +16,12 @@ class PacketSizeTest {
     private static final int LAST = NODES - 1;
 
     /**
-     * A join is filled with piggybacked updates and buffered during address validation. It must still fit once the
-     * handshake is prepended.
+     * Packets are filled with piggybacked updates, and joins wait for a handshake. None may exceed the size that is safe
+     * without path MTU discovery.
      */
     @ParameterizedTest(name = "with a key: {0}")
     @ValueSource(booleans = {false, true})
-    void aJoinWithManyPiggybackedUpdatesFitsInAPacket(boolean encrypted) {
+    void membershipStaysWithinTheBasePacketSize(boolean encrypted) {
         int[] maxBytes = {0};
         NodeNet net = new NodeNet(NODES, encrypted ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null) {
             @Override
@@ -39,6 +39,6 @@ class PacketSizeTest {
         for (int i = 0; i < LAST; i++)
             net.command(i, new MemberCommand.Join(List.of(address(NODES).toString())));
         net.run(NodeNet.SECOND);
-        assertThat(maxBytes[0]).isBetween(1_370, 1_400);
+        assertThat(maxBytes[0]).isBetween(1_140, 1_200);
     }
 }

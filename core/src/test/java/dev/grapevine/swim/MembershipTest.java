@@ -875,9 +875,15 @@ class MembershipTest {
         assertThat(handle(new Input.Resolved("seed.example", 7000, List.of(address(5)))))
                 .contains(send(5, new Message.Join(member(0), address(5))));
         List<Effect> next = runUntil(now + 20 * SECOND);
-        assertThat(next.stream().filter(Effect.SendByStream.class::isInstance)).isNotEmpty();
+        assertThat(messages(next, Message.Join.class))
+                .as("an address is contacted only after a lookup")
+                .isEmpty();
+        assertThat(handle(new Input.Resolved("seed.example", 7000, List.of())))
+                .as("DNS is down")
+                .anyMatch(Effect.SendByStream.class::isInstance);
         addMembers(5);
-        List<Effect> effectsAfterJoin = new ArrayList<>();
+        List<Effect> effectsAfterJoin =
+                new ArrayList<>(handle(new Input.Resolved("seed.example", 7000, List.of(address(5)))));
         for (long end = now + 60 * SECOND; now < end; ) ackAllExcept(99, 99, effectsAfterJoin);
         assertThat(messages(effectsAfterJoin, Message.Join.class))
                 .as("it has joined")

@@ -26,6 +26,11 @@ sealed interface TransportMessage extends Encodable {
      */
     record PathProbe(int token, int packetBytes, int paddingBytes) implements TransportMessage {
         static final int MAX_UNPADDED_BYTES = 9;
+
+        public PathProbe {
+            if (paddingBytes < 0 || paddingBytes > TransportSettings.MAX_PACKET_BYTES)
+                throw new IllegalArgumentException("paddingBytes must fit a packet: " + paddingBytes);
+        }
     }
 
     /** Echoes a {@link PathProbe}. */
@@ -73,7 +78,9 @@ sealed interface TransportMessage extends Encodable {
             case Sender(Address address) -> new Sender(f.reachable(address));
             case PathProbe(int token, int packetBytes, int paddingBytes) ->
                 new PathProbe(
-                        f.i32(token), f.varint(packetBytes, 0, max), f.raw(new byte[paddingBytes], paddingBytes).length);
+                        f.i32(token),
+                        f.varint(packetBytes, 0, max),
+                        f.raw(new byte[paddingBytes], paddingBytes).length);
             case PathAck(int token, int packetBytes) -> new PathAck(f.i32(token), f.varint(packetBytes, 0, max));
             case StreamAck(long bytes) -> new StreamAck(f.varint(bytes));
             case Forward(Address to, byte[] body) -> new Forward(f.reachable(to), f.bytes(body, max));

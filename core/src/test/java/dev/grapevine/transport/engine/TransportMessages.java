@@ -1,0 +1,33 @@
+package dev.grapevine.transport.engine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.transport.engine.TransportMessage.Forward;
+import dev.grapevine.transport.engine.TransportMessage.Forwarded;
+import dev.grapevine.transport.engine.TransportMessage.Segment;
+import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
+import dev.grapevine.transport.engine.TransportMessage.Sender;
+import dev.grapevine.wire.Encodable;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** Gives tests of a whole node access to the transport's messages. */
+public final class TransportMessages {
+    private TransportMessages() {}
+
+    public static Encodable sender(Address address) {
+        return new Sender(address);
+    }
+
+    public static Encodable decode(ByteBuffer fields) {
+        return TransportMessage.decode(fields);
+    }
+
+    /** Returns the messages that a sound network never carries. */
+    public static List<Encodable> rareOnes(Address member) {
+        return List.of(
+                new Forward(member, new byte[3]),
+                new Forwarded(member, new byte[3]),
+                new Segment(1, 0, new byte[3]),
+                new SegmentAck(1, 0, 0));
+    }
+}
