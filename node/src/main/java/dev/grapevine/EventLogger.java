@@ -17,7 +17,7 @@ import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.transport.EncryptionMode;
-import dev.grapevine.transport.PacketsRejected;
+import dev.grapevine.transport.engine.PacketsRejected;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.TransportSettings;

@@ -15,7 +15,7 @@ import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.stack.NodeEvent.LagChanged;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.transport.EncryptionMode;
-import dev.grapevine.transport.PacketsRejected;
+import dev.grapevine.transport.engine.PacketsRejected;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
 import dev.grapevine.wire.MalformedPacketException.Reason;

@@ -24,7 +24,6 @@ final class MemberState {
     long ackedNanos = -1;
     /** When the member last refuted a suspicion or returned, nanoseconds; far in the past if never. */
     long refutedNanos = Long.MIN_VALUE / 2;
-    /** Consecutive probes that were acked only indirectly or over TCP. */
     /** Null unless phi accrual is enabled. */
     @Nullable
     PhiAccrual phiAccrual;

@@ -15,7 +15,7 @@ import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message;
-import dev.grapevine.transport.PacketsRejected;
+import dev.grapevine.transport.engine.PacketsRejected;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Binding;

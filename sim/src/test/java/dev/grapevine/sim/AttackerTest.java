@@ -1,6 +1,6 @@
 package dev.grapevine.sim;
 
-import dev.grapevine.transport.PacketsRejected;
+import dev.grapevine.transport.engine.PacketsRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;

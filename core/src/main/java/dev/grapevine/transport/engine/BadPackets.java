@@ -4,7 +4,6 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.wire.MalformedPacketException.Reason;
-import dev.grapevine.transport.PacketsRejected;
 
 /** Counts dropped packets, and publishes an event for those that suggest a misconfigured node. */
 final class BadPackets {

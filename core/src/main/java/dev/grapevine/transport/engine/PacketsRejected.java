@@ -1,4 +1,4 @@
-package dev.grapevine.transport;
+package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
