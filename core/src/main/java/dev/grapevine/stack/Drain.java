@@ -106,7 +106,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
                 deadlineNanos = now + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
             }
             case Input.Received(Address from, DrainMessage message) -> {
-                if (message.kind() == Kind.REQUEST) send(from, respond(message, now), context, effects);
+                if (message.kind() == Kind.REQUEST) send(from, respond(message, now), effects);
                 else onResponse(from, message);
             }
             case Input.MembershipChanged(MemberChanged(var kind, Member member, Member before, var evidence)) -> {
@@ -128,7 +128,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
     }
 
     private static void send(
-            Address to, DrainMessage message, ProtocolContext context, List<Effect<DrainMessage>> effects) {
+            Address to, DrainMessage message, List<Effect<DrainMessage>> effects) {
         effects.add(new Effect.Send<>(to, message));
     }
 
@@ -177,7 +177,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
             for (Address address : context.freshSnapshot().livePeers()) peers.putIfAbsent(address, new Peer());
         DrainMessage request = new DrainMessage(Kind.REQUEST, items);
         peers.forEach((address, peer) -> {
-            if (!peer.holdsAll(items) || lacksSuccessor()) send(address, request, context, effects);
+            if (!peer.holdsAll(items) || lacksSuccessor()) send(address, request, effects);
         });
     }
 
