@@ -148,7 +148,7 @@ final class VirtualTime {
     /** Unwinds all callbacks that are still waiting. */
     void close() {
         closed = true;
-        await(() -> waits.size() <= 1, Duration.ofSeconds(1));
+        if (!waits.isEmpty()) advance(Duration.ZERO); // earlier waits end first
     }
 
     /** Runs a callback now. An exception from the callback fails the test. */
