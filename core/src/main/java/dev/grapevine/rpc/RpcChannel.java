@@ -141,6 +141,10 @@ final class RpcChannel {
             tcpFallbackNanos = Math.clamp(2 * tcpFallbackNanos, MIN_TCP_FALLBACK_NANOS, MAX_TCP_FALLBACK_NANOS);
             tcpFallbackUntilNanos = now + tcpFallbackNanos;
             retransmitOverTcp();
+        } else if (byStream && now >= tcpStalledNanos() && fitsUdp(context)) {
+            // After heavy loss, TCP may back off for longer than the loss has lasted.
+            retransmitOverTcp();
+            byStream = false;
         }
         while (!unsent.isEmpty() && now >= backoffUntilNanos && unacked.size() < MAX_UNACKED_FRAMES) {
             Frame next = unsent.element();
@@ -165,8 +169,20 @@ final class RpcChannel {
         long due = ackDueNanos;
         if (!unsent.isEmpty() && backoffUntilNanos > now) due = Math.min(due, backoffUntilNanos);
         if (!byStream && !unacked.isEmpty()) due = Math.min(due, unacked.element().sentNanos + ACK_TIMEOUT_NANOS);
+        if (byStream && !unacked.isEmpty()) due = Math.min(due, Math.max(tcpStalledNanos(), now + ACK_TIMEOUT_NANOS));
         // An early alarm is cheaper than rescheduling for every frame.
         if (due < alarm.atNanos() || alarm.atNanos() <= now) timers.set(alarm, due);
+    }
+
+    private long tcpStalledNanos() {
+        return unacked.element().sentNanos + 4 * ACK_TIMEOUT_NANOS;
+    }
+
+    private boolean fitsUdp(ProtocolContext context) {
+        return inFlightBytes <= UDP_WINDOW_BYTES
+                && unacked.stream()
+                        .allMatch(frame ->
+                                message(frame.sequence, frame.body, false).sizeBytes() <= context.maxDatagramBytes());
     }
 
     /** Sends a bare ack, which also carries this node's session. */
