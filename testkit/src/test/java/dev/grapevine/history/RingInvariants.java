@@ -337,13 +337,21 @@ final class RingInvariants {
         return false;
     }
 
-    /** Returns whether enough participants have ended for good, without a restart under their names, to stop a ring. */
+    /**
+     * Returns whether enough participants have ended for good, without a restart under their names, to stop a ring. Until
+     * the ring has had an owner, it may have started without a participant, whose restart then replaces no voter.
+     */
     private static boolean hasLostNames(History history, double at) {
         Set<String> lost = new HashSet<>();
+        double firstOwnedAt = history.events(Owns.class).stream()
+                .filter(event -> event.fact().token() != RingWorkload.NO_TOKEN)
+                .mapToDouble(Event::at)
+                .min()
+                .orElse(Instance.NEVER);
         for (Instance instance : history.instances()) {
             if (!instance.opensRings || instance.startedAt > at) continue;
             if (instance.endedAt <= at) lost.add(instance.name);
-            else lost.remove(instance.name);
+            else if (firstOwnedAt <= at) lost.remove(instance.name);
         }
         return lost.size() > tolerated(history);
     }
