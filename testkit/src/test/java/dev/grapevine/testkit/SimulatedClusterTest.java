@@ -384,4 +384,20 @@ class SimulatedClusterTest {
         cluster.awaitJoined();
         assertThat(cluster.node(0).members()).hasSize(3);
     }
+
+    @Test
+    void closingUnwindsASingleBlockedCallback() {
+        boolean[] unwound = {false};
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            cluster.after(Duration.ZERO, () -> {
+                try {
+                    cluster.runFor(Duration.ofDays(1));
+                } finally {
+                    unwound[0] = true;
+                }
+            });
+            cluster.runFor(Duration.ofSeconds(1));
+        }
+        assertThat(unwound[0]).isTrue();
+    }
 }
