@@ -145,6 +145,7 @@ final class RpcChannel {
             // After heavy loss, TCP may back off for longer than the loss has lasted.
             retransmitOverTcp();
             byStream = false;
+            tcpFallbackUntilNanos = now;
         }
         while (!unsent.isEmpty() && now >= backoffUntilNanos && unacked.size() < MAX_UNACKED_FRAMES) {
             Frame next = unsent.element();
