@@ -127,8 +127,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
         return new Source(item.protocol(), item.range().source());
     }
 
-    private static void send(
-            Address to, DrainMessage message, List<Effect<DrainMessage>> effects) {
+    private static void send(Address to, DrainMessage message, List<Effect<DrainMessage>> effects) {
         effects.add(new Effect.Send<>(to, message));
     }
 

@@ -274,7 +274,7 @@ class EntryCodecTest {
                 77,
                 MembershipSettings.of(Profile.WAN),
                 new RumorSettings(5, 2, GossipMode.PULL, true),
-                List.of(V6),
+                List.of(new KnownPeer("peer", V6)),
                 ProtocolSettings.DEFAULT,
                 TransportSettings.DEFAULT);
         Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, EntryEncoder.settings(original));

@@ -1,6 +1,5 @@
 package dev.grapevine.sim;
 
-import dev.grapevine.transport.engine.PacketsRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
@@ -20,6 +19,7 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.topic.TopicCommand;
+import dev.grapevine.transport.engine.PacketsRejected;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.io.ByteArrayOutputStream;
@@ -290,8 +290,6 @@ class AttackerTest {
     }
 
     private List<Event> rejections() {
-        return events.stream()
-                .filter(PacketsRejected.class::isInstance)
-                .toList();
+        return events.stream().filter(PacketsRejected.class::isInstance).toList();
     }
 }
