@@ -848,7 +848,7 @@ public final class Grapevine implements AutoCloseable {
         }
 
         /**
-         * Rejects inspection requests from tools such as {@code grapevine members --addr}. By default the node responds to
+         * Rejects inspection requests from tools such as {@code grapevine members} and {@code doctor}. By default the node responds to
          * any client that has the encryption key, or to any client at all in an unencrypted cluster.
          */
         public Builder disableInspection() {

@@ -5,6 +5,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.Version;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.recorder.Recorder;
 import dev.grapevine.rumor.RumorSettings;
@@ -13,6 +14,7 @@ import dev.grapevine.runtime.Binding;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
@@ -36,6 +38,8 @@ final class NodeLauncher {
             128; // the transport's pool, probes, and connections that are closing
 
     private static final int MAX_BUFFERED_BYTES = 32 << 20; // the largest message plus the data queued behind it
+
+    private static final String VERSION = Version.current();
 
     private static final String GENERATOR = "L64X128MixRandom";
 
@@ -139,6 +143,7 @@ final class NodeLauncher {
             String unresolved = lookup == null ? null : lookup.unresolvedName();
             if (logger != null && unresolved != null) logger.warn(HealthReasons.unresolved(unresolved));
             driver = binding.run(hosted, driverSettings(), router);
+            if (config.inspectable) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);
             Grapevine node = new Grapevine(config.name, machine, driver, router, resources, listeners, config);

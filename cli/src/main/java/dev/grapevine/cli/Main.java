@@ -2,6 +2,7 @@ package dev.grapevine.cli;
 
 import dev.grapevine.cli.agent.AgentCommand;
 import dev.grapevine.cli.demo.DemoCommand;
+import dev.grapevine.cli.doctor.DoctorCommand;
 import dev.grapevine.cli.inspect.InspectCommand;
 import dev.grapevine.cli.inspect.MembersCommand;
 import dev.grapevine.cli.inspect.TopCommand;
@@ -49,6 +50,7 @@ import picocli.CommandLine.ParameterException;
             WhyCommand.class,
             TopCommand.class,
             WatchCommand.class,
+            DoctorCommand.class,
             InspectCommand.class,
             KeygenCommand.class,
             SerfCommand.class,

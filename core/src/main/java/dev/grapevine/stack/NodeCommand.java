@@ -17,6 +17,13 @@ public sealed interface NodeCommand extends Command {
      */
     record RespondToInspection(long stream, byte[] report) implements NodeCommand {}
 
+    /**
+     * Makes the node answer {@link Diagnosis} requests, which it rejects until then.
+     *
+     * @param version of the software, at most 64 bytes
+     */
+    record AllowDiagnosis(String version) implements NodeCommand {}
+
     /** Installs a key for decryption. */
     record InstallKey(@Secret byte[] key) implements NodeCommand {}
 

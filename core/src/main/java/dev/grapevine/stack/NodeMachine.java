@@ -74,6 +74,7 @@ public final class NodeMachine implements Machine {
     private final Transport transport;
     private final Membership membership;
     private final ProtocolDispatcher protocols;
+    private final DiagnosisServer diagnoses;
     private final UnaryOperator<Member> interner;
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
     private final Context context = new Context();
@@ -126,6 +127,7 @@ public final class NodeMachine implements Machine {
                 new Host());
         membership.setUsesTcp(transport::usesTcp);
         protocols = new ProtocolDispatcher(settings, random);
+        diagnoses = new DiagnosisServer(settings, membership, transport);
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
         membership.preferRelays(coordinates::detourNanos);
     }
@@ -279,6 +281,7 @@ public final class NodeMachine implements Machine {
         switch (command) {
             case NodeCommand.RespondToInspection(long stream, byte[] report) ->
                 transport.reply(stream, new TypedMessage(Inspection.TYPE, new Inspection.Response(report)));
+            case NodeCommand.AllowDiagnosis(String version) -> diagnoses.allow(version);
             case NodeCommand.InstallKey(byte[] key) -> transport.changeKeys(ring -> ring.install(key), false);
             case NodeCommand.UseKey(byte[] key) -> transport.changeKeys(ring -> ring.use(key), true);
             case NodeCommand.RemoveKey(byte[] key) -> transport.changeKeys(ring -> ring.remove(key), false);
@@ -307,6 +310,7 @@ public final class NodeMachine implements Machine {
     // ---- packets ----
 
     private @Nullable Encodable read(int type, ByteBuffer fields, UnaryOperator<Member> onMember) {
+        if (type == Diagnosis.TYPE) return Diagnosis.decode(fields);
         if (type == Inspection.TYPE) return new Inspection.Request("").visitFields(Fields.reader(fields));
         return protocols.hasProtocol(type) ? protocols.decode(type, fields) : Message.decode(type, fields, onMember);
     }
@@ -333,6 +337,7 @@ public final class NodeMachine implements Machine {
                 case Message message ->
                     toMembership(new Membership.Input.Received(
                             new Route(from.replyTo(), from.exchange(), from.isTcp()), message));
+                case Diagnosis message -> diagnoses.onMessage(message, from, context.epochMillis());
                 case Inspection.Request(String member) -> {
                     if (from.exchange() != 0)
                         context.publish(new NodeEvent.InspectionRequested(from.exchange(), member));

@@ -46,7 +46,7 @@ public final class Sockets implements AutoCloseable {
      *
      * @param mode with {@link TransportMode#TCP}, no UDP socket is opened
      */
-    static Sockets bindDualStack(Address at, TransportMode mode) throws IOException {
+    public static Sockets bindDualStack(Address at, TransportMode mode) throws IOException {
         if (mode == TransportMode.AUTO) return bindBoth(at, at.isWildcard());
         ServerSocketChannel listener = listener(at, at.isWildcard());
         return new Sockets(null, listener, at.withPort(listener.socket().getLocalPort()));

@@ -115,18 +115,25 @@ public class Output {
 
     /** Parses and resolves {@code host}, {@code host:port} or {@code [v6]:port}. */
     public InetSocketAddress address(String text, int defaultPort) {
+        InetSocketAddress name = unresolvedAddress(text, defaultPort);
+        InetSocketAddress address = new InetSocketAddress(name.getHostString(), name.getPort());
+        if (address.isUnresolved()) throw usageError("unknown host '" + name.getHostString() + "'");
+        return address;
+    }
+
+    /** Like {@link #address}, without resolving the host. */
+    public InetSocketAddress unresolvedAddress(String text, int defaultPort) {
         int colon = text.lastIndexOf(':');
         // Several colons without brackets mean an IPv6 address without a port.
         boolean hasPort = text.startsWith("[") ? colon > text.indexOf(']') : colon >= 0 && text.indexOf(':') == colon;
         String host = hasPort ? text.substring(0, colon) : text;
         try {
-            InetSocketAddress address =
-                    new InetSocketAddress(host, hasPort ? Integer.parseInt(text.substring(colon + 1)) : defaultPort);
-            if (!host.isEmpty() && !address.isUnresolved()) return address;
+            int port = hasPort ? Integer.parseInt(text.substring(colon + 1)) : defaultPort;
+            if (!host.isEmpty()) return InetSocketAddress.createUnresolved(host, port);
         } catch (IllegalArgumentException e) {
             throw usageError(text + " is not an address like 10.0.0.5:" + defaultPort);
         }
-        throw usageError("unknown host '" + host + "'");
+        throw usageError("unknown host '' in " + text);
     }
 
     /** Throws a usage error if the value is outside the inclusive range. */

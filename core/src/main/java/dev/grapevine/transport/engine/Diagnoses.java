@@ -1,7 +1,8 @@
 package dev.grapevine.transport.engine;
 
+import static dev.grapevine.transport.TransportSettings.MIN_PACKET_BYTES;
+
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Effect;
 import dev.grapevine.core.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.transport.PathStatus;
@@ -9,23 +10,23 @@ import dev.grapevine.transport.Reachability;
 import dev.grapevine.transport.engine.TransportMessage.PathAck;
 import java.util.HashMap;
 import java.util.Map;
-import static dev.grapevine.transport.TransportSettings.MIN_PACKET_BYTES;
+import java.util.function.Consumer;
 
 /** Runs {@link CheckPath} commands. They test every carrier afresh and change nothing about the paths in use. */
 final class Diagnoses {
-    private static final int MAX_RUNNING = 64;
+    static final int MAX_RUNNING = 64;
     private static final int ROUNDS = 6;
 
     private static final class Diagnosis {
-        final long command;
+        final Consumer<PathStatus> callback;
         final Address peer;
         final int token;
         int round;
         int ackedBytes;
         Reachability tcp = Reachability.UNKNOWN;
 
-        Diagnosis(long command, Address peer, int token) {
-            this.command = command;
+        Diagnosis(Consumer<PathStatus> callback, Address peer, int token) {
+            this.callback = callback;
             this.peer = peer;
             this.token = token;
         }
@@ -43,16 +44,17 @@ final class Diagnoses {
         this.streams = streams;
     }
 
-    void start(long command, Address peer) {
-        if (running.size() >= MAX_RUNNING)
-            throw new IllegalStateException("too many path checks at once: the limit is " + MAX_RUNNING);
-        Diagnosis diagnosis = new Diagnosis(command, peer, context.newToken());
+    /** Returns false if too many are running. */
+    boolean start(Address peer, Consumer<PathStatus> callback) {
+        if (running.size() >= MAX_RUNNING) return false;
+        Diagnosis diagnosis = new Diagnosis(callback, peer, context.newToken());
         running.put(diagnosis.token, diagnosis);
         TcpProbe.start(context, streams, peer, works -> {
             diagnosis.tcp = works ? Reachability.WORKS : Reachability.BLOCKED;
             completeIfDone(diagnosis);
         });
         if (context.usesUdp()) nextRound(diagnosis);
+        return true;
     }
 
     private void nextRound(Diagnosis diagnosis) {
@@ -76,7 +78,8 @@ final class Diagnoses {
         if (diagnosis == null || !via.isUdp()) return;
         int maxBytes = context.settings.maxPacketBytes();
         boolean isFirst = diagnosis.ackedBytes == 0;
-        diagnosis.ackedBytes = Math.max(diagnosis.ackedBytes, Math.clamp(ack.packetBytes(), MIN_PACKET_BYTES, maxBytes));
+        diagnosis.ackedBytes =
+                Math.max(diagnosis.ackedBytes, Math.clamp(ack.packetBytes(), MIN_PACKET_BYTES, maxBytes));
         if (isFirst && diagnosis.ackedBytes < maxBytes) {
             // Larger sizes go only to an address that has answered, and get rounds of their own.
             diagnosis.round = ROUNDS / 2;
@@ -92,18 +95,17 @@ final class Diagnoses {
         if (!isUdpDone || diagnosis.tcp == Reachability.UNKNOWN || running.remove(diagnosis.token) == null) return;
         timers.cancel(diagnosis);
         boolean isAcked = diagnosis.ackedBytes > 0;
-        Reachability udp = isAcked ? Reachability.WORKS : context.usesUdp() ? Reachability.BLOCKED : Reachability.UNKNOWN;
+        Reachability udp =
+                isAcked ? Reachability.WORKS : context.usesUdp() ? Reachability.BLOCKED : Reachability.UNKNOWN;
         Member member = context.host.memberAt(diagnosis.peer);
-        context.effects.add(new Effect.Complete(
-                diagnosis.command,
-                new PathStatus(
-                        member == null ? "" : member.name(),
-                        diagnosis.peer,
-                        udp,
-                        diagnosis.tcp,
-                        diagnosis.ackedBytes,
-                        isAcked && !isFullSize,
-                        null)));
+        diagnosis.callback.accept(new PathStatus(
+                member == null ? "" : member.name(),
+                diagnosis.peer,
+                udp,
+                diagnosis.tcp,
+                diagnosis.ackedBytes,
+                isAcked && !isFullSize,
+                null));
     }
 
     long nextDeadlineNanos() {

@@ -2,6 +2,7 @@ package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.Member;
@@ -300,7 +301,19 @@ public final class Transport {
      * @throws IllegalStateException if too many are running
      */
     public void checkPath(long id, CheckPath command) {
-        diagnoses.start(id, command.address());
+        if (!checkPath(command.address(), path -> context.effects.add(new Effect.Complete(id, path))))
+            throw new IllegalStateException("too many path checks at once: the limit is " + Diagnoses.MAX_RUNNING);
+    }
+
+    /** Like a {@link CheckPath} command, with a callback during a later input. Returns false if too many are running. */
+    public boolean checkPath(Address to, Consumer<PathStatus> callback) {
+        return diagnoses.start(to, callback);
+    }
+
+    /** Returns whether the message being handled came from {@link Source#replyTo}, and did not just claim to. */
+    public boolean hasProvenAddress(Source from) {
+        Carrier carrier = inbox.replyCarrier(from.replyTo());
+        return from.isValidated() && (from.exchange() != 0 || carrier != null && carrier.isUdp());
     }
 
     /** Returns the paths to live members that are {@linkplain PathStatus#isDegraded degraded}. */

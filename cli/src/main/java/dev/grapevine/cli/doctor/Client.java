@@ -1,0 +1,91 @@
+package dev.grapevine.cli.doctor;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketDriver;
+import dev.grapevine.runtime.Sockets;
+import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.transport.CheckPath;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.Transport;
+import dev.grapevine.wire.EncryptionKeys;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a {@link ClientMachine} on sockets of its own. */
+final class Client implements AutoCloseable {
+    /**
+     * How to talk to the cluster.
+     *
+     * @param keys null for plaintext
+     * @param port the local port that the member tries to reach; 0 for any
+     */
+    record Settings(String cluster, @Nullable EncryptionKeys keys, int port) {}
+
+    private static final long ACK_TIMEOUT_NANOS = 400_000_000; // covers a round trip between continents
+    private static final long BUFFER_BYTES = 1 << 20;
+    private static final long SESSION_IDLE_NANOS = 600_000_000_000L;
+
+    private final EventLoop loop;
+    private final SocketDriver driver;
+
+    /**
+     * @param port the local port; 0 for any
+     * @param transport the largest UDP payload that {@link #checkPath} tries, and whether plaintext is accepted too
+     */
+    Client(Settings settings, int port, TransportSettings transport) throws IOException {
+        Sockets sockets;
+        try {
+            sockets = Sockets.bindDualStack(Address.ipv4(0, port), TransportMode.AUTO);
+        } catch (IOException e) {
+            throw new IOException("cannot listen on port " + port + " (" + e.getMessage() + "): see --port", e);
+        }
+        Transport.Config config = new Transport.Config(
+                settings.cluster(),
+                settings.keys(),
+                new SecureRandom().nextLong(),
+                transport,
+                ACK_TIMEOUT_NANOS,
+                BUFFER_BYTES,
+                SESSION_IDLE_NANOS);
+        Member self = new Member(
+                "doctor",
+                System.currentTimeMillis(),
+                0,
+                Status.ALIVE,
+                Address.loopback(sockets.address().port()),
+                Tags.NONE,
+                NodeMachine.PROTOCOL,
+                NodeMachine.PROTOCOL);
+        loop = EventLoop.start("doctor");
+        driver = loop.start(new ClientMachine(config, self), sockets, DriverSettings.named("doctor"), event -> {});
+    }
+
+    /** Returns the port on which this client answers UDP and TCP probes. */
+    int port() {
+        return driver.address().port();
+    }
+
+    /** Sends a request. At most one per protocol may be pending. */
+    CompletableFuture<Attempt> ask(Address to, Diagnosis.Request request, boolean overTcp) {
+        return driver.command(new ClientMachine.Ask(to, request, overTcp)).thenApply(Attempt.class::cast);
+    }
+
+    CompletableFuture<PathStatus> checkPath(Address to) {
+        return driver.command(new CheckPath(to)).thenApply(PathStatus.class::cast);
+    }
+
+    @Override
+    public void close() {
+        loop.close();
+    }
+}

@@ -1,0 +1,189 @@
+package dev.grapevine.cli.doctor;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.Command;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Input;
+import dev.grapevine.core.Machine;
+import dev.grapevine.membership.Member;
+import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.transport.CheckPath;
+import dev.grapevine.transport.engine.Source;
+import dev.grapevine.transport.engine.Transport;
+import dev.grapevine.transport.engine.TransportHost;
+import dev.grapevine.transport.engine.TypedMessage;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transport without membership, so it cannot join a cluster. It sends {@link Diagnosis} requests, runs {@link
+ * CheckPath}, and answers a member's path probes.
+ */
+final class ClientMachine implements Machine, TransportHost {
+    /**
+     * Sends a request and completes with an {@link Attempt}. Invalid replies cannot be matched to requests, so only one
+     * per protocol may be pending.
+     */
+    record Ask(Address to, Diagnosis.Request request, boolean overTcp) implements Command {}
+
+    private static final long TIMEOUT_NANOS = 3_000_000_000L;
+    private static final long SHORT_TIMEOUT_NANOS = 1_500_000_000L; // once the peer has answered; covers a lost SYN
+    private static final long RESEND_NANOS = 250_000_000;
+    private static final long MS = 1_000_000;
+
+    private static final class Pending {
+        final long command;
+        final Ask ask;
+        final long sentNanos;
+        long deadlineNanos;
+        long resendNanos = Long.MAX_VALUE;
+        long stream;
+        boolean isConnected;
+        boolean hasBytes;
+
+        @Nullable
+        Reason rejection;
+
+        Pending(long command, Ask ask, long sentNanos) {
+            this.command = command;
+            this.ask = ask;
+            this.sentNanos = sentNanos;
+            deadlineNanos = sentNanos + TIMEOUT_NANOS;
+        }
+
+        int id() {
+            return (int) command;
+        }
+    }
+
+    private final Member self;
+    private final Transport transport;
+    private final List<Pending> pending = new ArrayList<>();
+    private final long[] badPackets = new long[Reason.values().length];
+    private Effects effects = new Effects();
+    private long nowNanos;
+    private long startMillis; // the wall clock at time 0
+
+    ClientMachine(Transport.Config config, Member self) {
+        this.self = self;
+        transport = new Transport(config, self, this);
+    }
+
+    @Override
+    public void handle(Input input, long nowNanos, Effects effects) {
+        this.nowNanos = nowNanos;
+        this.effects = effects;
+        transport.begin(nowNanos, effects, self, 1);
+        Pending concerned = observe(input);
+        transport.handle(input);
+        Reason rejection = newRejection();
+        if (concerned != null && rejection != null && rejection != Reason.REPLAYED) {
+            concerned.rejection = rejection;
+            shortenTimeouts();
+        }
+        switch (input) {
+            case Input.WallClock(long epochMillis) -> startMillis = epochMillis - nowNanos / MS;
+            case Input.CommandReceived(long id, CheckPath check) -> transport.checkPath(id, check);
+            case Input.CommandReceived(long id, Ask ask) -> {
+                pending.add(new Pending(id, ask, nowNanos));
+                send(pending.getLast());
+            }
+            case Input.Tick() -> tick();
+            default -> {}
+        }
+        transport.flush();
+    }
+
+    /** Notes the signs of life that the transport does not pass on. Returns the request that the input is about. */
+    private @Nullable Pending observe(Input input) {
+        for (Pending request : pending) {
+            boolean hasBytes = request.ask.overTcp()
+                    ? input instanceof Input.StreamBytes bytes && bytes.stream() == request.stream
+                    : input instanceof Input.Datagram;
+            request.isConnected |= input instanceof Input.StreamConnected(long stream) && stream == request.stream;
+            request.hasBytes |= hasBytes;
+            if (hasBytes) return request;
+        }
+        return null;
+    }
+
+    private @Nullable Reason newRejection() {
+        Reason latest = null;
+        for (Reason reason : Reason.values()) {
+            if (transport.badPackets(reason) > badPackets[reason.ordinal()]) latest = reason;
+            badPackets[reason.ordinal()] = transport.badPackets(reason);
+        }
+        return latest;
+    }
+
+    private void send(Pending request) {
+        TypedMessage message = new TypedMessage(Diagnosis.TYPE, new Diagnosis(request.id(), request.ask.request()));
+        if (request.ask.overTcp()) {
+            transport.exchange(request.ask.to(), request.id(), message, TIMEOUT_NANOS);
+            if (effects.list().getLast() instanceof Effect.OpenStream open) request.stream = open.stream();
+        } else {
+            transport.sendToAnyProcess(request.ask.to(), message, false);
+            request.resendNanos = nowNanos + RESEND_NANOS;
+        }
+    }
+
+    private void tick() {
+        for (Pending request : List.copyOf(pending)) {
+            // With several keys, the rejection of one does not rule out the others.
+            boolean isFinal =
+                    request.rejection == Reason.OTHER_CLUSTER || request.rejection == Reason.ENCRYPTION_MISMATCH;
+            if (isFinal || nowNanos >= request.deadlineNanos) complete(request, null, null);
+            else if (nowNanos >= request.resendNanos) send(request);
+        }
+    }
+
+    private void shortenTimeouts() {
+        for (Pending request : pending)
+            request.deadlineNanos = Math.min(request.deadlineNanos, nowNanos + SHORT_TIMEOUT_NANOS);
+    }
+
+    private void complete(Pending request, Diagnosis.@Nullable Response response, @Nullable CloseReason closeReason) {
+        pending.remove(request);
+        if (request.hasBytes) shortenTimeouts();
+        effects.add(new Effect.Complete(
+                request.command,
+                new Attempt(
+                        response,
+                        request.isConnected,
+                        request.hasBytes,
+                        response == null ? request.rejection : null,
+                        closeReason,
+                        startMillis + request.sentNanos / MS,
+                        (nowNanos - request.sentNanos) / MS)));
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        long nextNanos = transport.nextDeadlineNanos();
+        for (Pending request : pending)
+            nextNanos = Math.min(nextNanos, Math.min(request.resendNanos, request.deadlineNanos));
+        return nextNanos;
+    }
+
+    @Override
+    public @Nullable Encodable decode(int type, ByteBuffer fields) {
+        return type == Diagnosis.TYPE ? Diagnosis.decode(fields) : null;
+    }
+
+    @Override
+    public void onMessage(TypedMessage message, Source from) {
+        if (!(message.message() instanceof Diagnosis(int id, Diagnosis.Response response))) return;
+        for (Pending request : List.copyOf(pending)) if (request.id() == id) complete(request, response, null);
+    }
+
+    @Override
+    public void onExchangeFailed(Address peer, int id, CloseReason reason) {
+        for (Pending request : List.copyOf(pending)) if (request.id() == id) complete(request, null, reason);
+    }
+}

@@ -1,0 +1,217 @@
+package dev.grapevine.cli.doctor;
+
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Progress;
+import dev.grapevine.core.Address;
+import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.Reachability;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.TransportSettings;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the checks of one address, after the first {@link Contact}. */
+final class Examination {
+    /** The checks that follow name resolution, in the order in which they are shown. */
+    static final List<String> CHECKS = List.of(
+            "udp",
+            "tcp",
+            "mtu",
+            "udp-back",
+            "tcp-back",
+            "mtu-back",
+            "cluster",
+            "key",
+            "version",
+            "advertised-address",
+            "clock",
+            "peers");
+
+    private static final int CLOCK_SAMPLES = 4;
+
+    private final Client.Settings settings;
+    private final Contact contact;
+    private final List<Finding> findings = new ArrayList<>();
+    private @Nullable PeerFindings peers;
+
+    Examination(Client.Settings settings, Contact contact) {
+        this.settings = settings;
+        this.contact = contact;
+    }
+
+    /** Runs all checks that are possible; the others are missing from {@link #findings}. */
+    void run(int maxPeers, Output output) throws IOException, InterruptedException {
+        IdentityFindings identityFindings = new IdentityFindings(contact, settings);
+        findings.addAll(List.of(
+                PathFindings.tcp(contact),
+                identityFindings.cluster(),
+                identityFindings.key(),
+                identityFindings.version()));
+        Diagnosis.Identity identity = contact.identity();
+        TransportSettings transport = identity == null ? TransportSettings.DEFAULT : identity.transport();
+        boolean usesUdp = transport.mode() != TransportMode.TCP;
+        if (usesUdp) findings.add(PathFindings.udp(contact));
+        else
+            for (String check : List.of("udp", "mtu", "udp-back", "mtu-back"))
+                findings.add(Finding.skipped(check, "the member has transport=tcp"));
+        if (!contact.hasResponse()) return;
+        try (Client client =
+                new Client(settings, 0, TransportSettings.DEFAULT.withMaxPacketBytes(transport.maxPacketBytes()))) {
+            CompletableFuture<@Nullable PathStatus> path =
+                    contact.needsTcp() ? CompletableFuture.completedFuture(null) : client.checkPath(contact.address());
+            if (identity != null) {
+                MemberSession session = new MemberSession(client, contact);
+                checkBack(session, identity, usesUdp);
+                findings.add(clock(session));
+                findings.add(advertisedAddress(client, identity));
+                checkPeers(session, identity, maxPeers, output);
+            }
+            if (usesUdp) findings.add(PathFindings.mtu("mtu", path.join()));
+        }
+    }
+
+    private void checkBack(MemberSession session, Diagnosis.Identity identity, boolean usesUdp)
+            throws IOException, InterruptedException {
+        if (settings.keys() == null
+                && identity.hasKey()
+                && identity.transport().encryption() != EncryptionMode.ACCEPT) {
+            for (String check : List.of("udp-back", "tcp-back", "mtu-back"))
+                findings.add(Finding.unknown(check, "needs the key, because the member's probes are encrypted"));
+            return;
+        }
+        PathStatus path;
+        // A port that has sent nothing, or a stateful firewall would take the member's probes for replies.
+        try (Client listener =
+                new Client(settings, settings.port(), identity.transport().withMode(TransportMode.AUTO))) {
+            path = session.checkBack(listener.port());
+        }
+        if (path == null) return;
+        boolean isTranslated = !isOwn(identity.requester())
+                || identity.requester().isLoopback() && !contact.address().isLoopback();
+        if (usesUdp) {
+            findings.add(back(PathFindings.udpBlocked("udp-back", path.address()), path.udp(), path, isTranslated));
+            findings.add(PathFindings.mtu("mtu-back", path));
+        }
+        findings.add(back(PathFindings.tcpBlocked("tcp-back", path.address()), path.tcp(), path, isTranslated));
+    }
+
+    private Finding back(Finding blocked, Reachability reachability, PathStatus path, boolean isTranslated) {
+        if (reachability == Reachability.WORKS)
+            return Finding.ok(blocked.check(), "the member reaches " + path.address());
+        if (isTranslated)
+            return Finding.unknown(
+                    blocked.check(),
+                    "a NAT or proxy hides this host, which appears as "
+                            + path.address().host());
+        if (settings.port() != 0) return blocked;
+        return Finding.degraded(
+                blocked.check(),
+                String.valueOf(blocked.cause()),
+                "the member's " + blocked.detail(),
+                "Let the member reach this host; if only the gossip port is open here, test that with --port");
+    }
+
+    private static boolean isOwn(Address address) throws IOException {
+        return address.isLoopback()
+                || NetworkInterface.getByInetAddress(InetAddress.getByAddress(address.ip())) != null;
+    }
+
+    private static Finding clock(MemberSession session) {
+        return ClockOffset.judge(Stream.generate(() -> session.ask(new Diagnosis.Identify()))
+                .limit(CLOCK_SAMPLES)
+                .takeWhile(attempt -> attempt.identity() != null)
+                .toList());
+    }
+
+    private Finding advertisedAddress(Client client, Diagnosis.Identity identity) {
+        String check = "advertised-address";
+        String remedy = "Set advertise to the address at which the other members reach this one";
+        if (identity.advertised().contains(contact.address()))
+            return Finding.ok(check, contact.address().toString());
+        for (Address advertised : identity.advertised()) {
+            Contact other = Contact.with(advertised, client);
+            Diagnosis.Identity there = other.identity();
+            if (there != null && there.name().equals(identity.name()) && there.generation() == identity.generation())
+                return Finding.ok(check, advertised + " leads to the same process");
+            if (other.hasBytes())
+                return Finding.failed(
+                        check,
+                        "advertised-other-process",
+                        advertised + " leads to " + (there == null ? "another process" : there.name()),
+                        remedy);
+        }
+        return Finding.failed(
+                check,
+                "advertised-unreachable",
+                "no answer from "
+                        + String.join(
+                                " or ",
+                                identity.advertised().stream()
+                                        .map(Address::toString)
+                                        .toList()),
+                remedy + ", unless this host is outside their network");
+    }
+
+    private void checkPeers(MemberSession session, Diagnosis.Identity identity, int maxPeers, Output output)
+            throws InterruptedException {
+        if (identity.hasNameConflict()) {
+            findings.add(Finding.failed(
+                    "peers",
+                    "name-conflict",
+                    "another member has the name " + identity.name(),
+                    "Give each a unique name"));
+            return;
+        }
+        if (identity.isJoining()) {
+            findings.add(Finding.failed(
+                    "peers",
+                    "not-joined",
+                    "none of the member's seeds has responded",
+                    "Run doctor from its host to a seed"));
+            return;
+        }
+        List<Diagnosis.Peer> all = session.listPeers();
+        if (all == null) return;
+        List<Diagnosis.Peer> chosen = PeerFindings.choose(all, maxPeers);
+        try (Progress progress = output.progress("peers", chosen.size()).withLogLines()) {
+            List<String> names = chosen.stream().map(Diagnosis.Peer::name).toList();
+            peers = new PeerFindings(all.size(), chosen, session.checkPeers(names, progress::stepTo));
+            findings.addAll(peers.findings());
+        }
+    }
+
+    /** Returns the findings in the order of {@link #CHECKS}, followed by those about single peers. */
+    List<Finding> findings() {
+        List<Finding> ordered = new ArrayList<>();
+        for (String check : CHECKS)
+            ordered.add(findings.stream()
+                    .filter(finding -> finding.check().equals(check))
+                    .findFirst()
+                    .orElseGet(() -> missing(check)));
+        findings.stream().filter(finding -> finding.peer() != null).forEach(ordered::add);
+        return ordered;
+    }
+
+    private Finding missing(String check) {
+        if (!contact.hasResponse()) return Finding.unknown(check, "needs a response from the member");
+        if (contact.identity() == null) return Finding.unknown(check, "inspection is disabled on the member");
+        return check.equals("peers")
+                ? Finding.failed(
+                        check, "no-response", "the member has stopped responding", "Check whether it still runs")
+                : Finding.unknown(check, "the member has stopped responding");
+    }
+
+    /** Returns null if the peers were not checked. */
+    @Nullable
+    PeerFindings peers() {
+        return peers;
+    }
+}

@@ -1,0 +1,76 @@
+package dev.grapevine.stack;
+
+import static dev.grapevine.swim.Members.address;
+import static dev.grapevine.swim.Members.random;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Input;
+import dev.grapevine.transport.engine.StreamSession;
+import dev.grapevine.transport.engine.TypedMessage;
+import dev.grapevine.wire.Envelope;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A member must not become a tool against third parties, even in a plaintext cluster. */
+class DiagnosisServerTest {
+    private static final Address CLIENT = address(99);
+    private static final long STREAM = -1;
+
+    private final NodeMachine node = new NodeMachine(NodeNet.settings(0, null), random(1));
+    private final Envelope envelope = new Envelope("c", null, 1);
+
+    private List<Effect> handle(Input input) {
+        Effects effects = new Effects();
+        node.handle(input, 0, effects);
+        return List.copyOf(effects.list());
+    }
+
+    private void allow() {
+        handle(new Input.CommandReceived(1, new NodeCommand.AllowDiagnosis("1.0")));
+    }
+
+    private static TypedMessage checkBack(int port) {
+        return new TypedMessage(Diagnosis.TYPE, new Diagnosis(port, new Diagnosis.CheckBack(0, port)));
+    }
+
+    /** Requests checks of the ports from 1 on, and returns the addresses to which the node then connects. */
+    private List<Address> requestOverTcp(int ports) {
+        StreamSession session = new StreamSession(envelope);
+        handle(new Input.StreamAccepted(STREAM, CLIENT));
+        handle(new Input.StreamBytes(STREAM, session.clientHello(0)));
+        session.onServerHello(ByteBuffer.wrap(envelope.hello(0)));
+        List<Address> probed = new ArrayList<>();
+        for (int port = 1; port <= ports; port++)
+            for (Effect effect :
+                    handle(new Input.StreamBytes(STREAM, session.encodeFrame(new Effects(), checkBack(port)))))
+                if (effect instanceof Effect.OpenStream open) probed.add(open.to());
+        return probed;
+    }
+
+    @Test
+    void checksGoToTheRequestersHostAndAreBounded() {
+        allow();
+        assertThat(requestOverTcp(100)).hasSize(16).allMatch(to -> to.host().equals(CLIENT.host()));
+    }
+
+    @Test
+    void nothingIsProbedUnlessDiagnosisIsAllowed() {
+        assertThat(requestOverTcp(1)).isEmpty();
+    }
+
+    @Test
+    void aDatagramWhoseSourceMayBeSpoofedHasNoEffect() {
+        allow();
+        ByteBuffer packet = ByteBuffer.allocate(100);
+        envelope.beginPacket(packet);
+        checkBack(80).encode(packet);
+        envelope.finishPacket(packet, 0);
+        assertThat(handle(new Input.Datagram(CLIENT, packet.flip()))).isEmpty();
+        assertThat(node.goodPackets()).isOne();
+    }
+}
