@@ -49,13 +49,8 @@ final class PacketWriter {
             boolean isSamePath = peer.equals(to) && wanted.equals(carrier);
             if (!isSamePath || body.position() + size > capacity) {
                 flush();
-                if (isSamePath && bestEffort) paths.onFullPacket(peer, false);
                 int space = capacityFor(peer, wanted, bestEffort);
-                if (size > space) {
-                    boolean mayFitLater = size <= context.capacityBytes(context.settings.maxPacketBytes());
-                    if (mayFitLater && bestEffort) paths.onFullPacket(peer, true);
-                    return false;
-                }
+                if (size > space) return false;
                 open(peer, wanted, space);
             }
         }
@@ -117,7 +112,8 @@ final class PacketWriter {
         int messageBytes = body.position();
         boolean isReply = carrier.equals(inbox.replyCarrier(peer));
         // What is piggybacked is for members only, and stays within the amplification limit.
-        if (carrier.isUdp() && messageBytes > 0) capacity = Math.min(capacity, carriers.allowance(peer) - Sender.MAX_BYTES);
+        if (carrier.isUdp() && messageBytes > 0)
+            capacity = Math.min(capacity, carriers.allowance(peer) - Sender.MAX_BYTES);
         if (!carrier.isRelay() && (isReply || context.host.memberAt(peer) != null)) context.host.piggyback(packer);
         if (body.position() == 0) return;
         if (isBestEffort) {
@@ -131,6 +127,7 @@ final class PacketWriter {
         }
         carriers.send(peer, carrier, body.flip());
         paths.afterSend(peer);
+        if (isBestEffort && 2 * messageBytes > context.basePacketBytes()) paths.onLargePacket(peer);
     }
 
     /** Sends a packet that has only piggybacked messages. Returns those that are too large for it. */

@@ -32,7 +32,7 @@ final class Path {
     /** The largest UDP payload to send. */
     int packetBytes;
 
-    int fullPackets;
+    int largePackets;
 
     /** Consecutive searches in which some size did not pass, and when the next may start. */
     int failedSearches;

@@ -1,8 +1,10 @@
 package dev.grapevine.transport.engine;
 
-import dev.grapevine.membership.Member;
+import static dev.grapevine.transport.TransportSettings.MIN_PACKET_BYTES;
+
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Timers;
+import dev.grapevine.membership.Member;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.engine.TransportMessage.PathAck;
 import dev.grapevine.transport.engine.TransportMessage.PathProbe;
@@ -13,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import static dev.grapevine.transport.TransportSettings.MIN_PACKET_BYTES;
 
 /**
  * Finds and remembers the carrier and packet size for each member in use ({@code docs/protocols/transport.md}).
@@ -30,7 +31,7 @@ final class Paths {
     private static final int RELAYS_PER_ROUND = 3;
     private static final int SEARCH_ROUNDS = 2;
     private static final int MAX_ESCALATED = 16; // an overloaded node must not answer loss with connections
-    private static final int FULL_PACKETS_BEFORE_SEARCH = 4;
+    private static final int LARGE_PACKETS_BEFORE_SEARCH = 4;
     private static final int PEERS_BEFORE_ASSUMING_TCP = 2;
     private static final int MAX_RETEST_DOUBLINGS = 5;
     private static final int MAX_LIVE_CHECK_DOUBLINGS = 2;
@@ -120,18 +121,24 @@ final class Paths {
         if (path != null && isWorse(path) && context.nowNanos >= path.nextRetestNanos) retest(path);
     }
 
-    /** Searches for a larger packet size once there is traffic that would use it. */
-    void onFullPacket(Address to, boolean wasTooSmall) {
-        Path path = open(to);
-        if (path == null || !path.carrier.isUdp() || path.packetBytes >= context.settings.maxPacketBytes()) return;
+    /** Notes a packet that is more than half full. Several make it worthwhile to search for a larger size. */
+    void onLargePacket(Address to) {
+        Path path = paths.get(to);
+        if (path != null && ++path.largePackets >= LARGE_PACKETS_BEFORE_SEARCH) onLargeMessage(to);
+    }
+
+    /** Notes a message that does not fit a packet, and searches for a larger size if that is due. */
+    void onLargeMessage(Address to) {
+        Path path = context.isLiveMember(to) ? open(to) : null;
+        if (path == null || !path.carrier.isUdp()) return;
         path.usedNanos = context.nowNanos;
-        if ((wasTooSmall || ++path.fullPackets >= FULL_PACKETS_BEFORE_SEARCH)
+        if (path.packetBytes < context.settings.maxPacketBytes()
                 && context.nowNanos >= Math.max(path.nextSearchNanos, path.nextCheckNanos)) search(path);
     }
 
     private void search(Path path) {
         int maxBytes = context.settings.maxPacketBytes();
-        path.fullPackets = 0;
+        path.largePackets = 0;
         if (path.check != null && path.check.packetBytes >= maxBytes) return;
         startCheck(path, maxBytes);
         carriers.probeUdp(path.peer, path.token, maxBytes);
@@ -257,7 +264,8 @@ final class Paths {
         path.confirmedBytes = MIN_PACKET_BYTES;
         path.failedChecks = 0;
         path.nextCheckNanos = Path.NEVER;
-        if (via.isUdp()) onUdpPassed(path, Math.clamp(packetBytes, MIN_PACKET_BYTES, context.settings.maxPacketBytes()));
+        if (via.isUdp())
+            onUdpPassed(path, Math.clamp(packetBytes, MIN_PACKET_BYTES, context.settings.maxPacketBytes()));
         if (check != null && (!via.isUdp() || check.ackedBytes >= check.packetBytes))
             endCheck(path, check, changes && check.round > 0);
         if (!reporter.isSettled(path) && isWorse(path) && !timers.isSet(new Timer(path, true)))

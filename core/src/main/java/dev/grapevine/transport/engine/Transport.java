@@ -192,6 +192,7 @@ public final class Transport {
             return true;
         TypedMessage typed = new TypedMessage(type, message);
         context.count(typed);
+        if (delivery != Delivery.DIRECT && typed.sizeBytes() > maxDatagramBytes()) paths.onLargeMessage(to);
         Carrier reply = delivery == Delivery.DIRECT ? inbox.replyCarrier(to) : null;
         if (reply == null || context.host.memberAt(to) != null) return sendReliably(to, typed);
         carriers.send(to, reply, encode(typed)); // the address may be a NAT's, so IP fragmentation is the best chance
