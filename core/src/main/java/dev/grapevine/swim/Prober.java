@@ -386,7 +386,10 @@ final class Prober {
         // The member is alive, and its refutation is in flight or lost. Check again later, or the suspicion would never
         // end.
         if (probe.purpose == Purpose.FINAL_CHECK && state.suspicion != null) suspicions.postpone(state);
-        if (isDirect) {
+        // An ack that comes long after the host has accepted a connection measures a pause, not the network.
+        boolean wasPaused = probe.tcpAccepted
+                && context.nowNanos - probe.startedNanos > 2 * context.settings.maxProbeTimeoutNanos();
+        if (isDirect && !wasPaused) {
             rtt.addSample(context.nowNanos - probe.startedNanos);
             state.rttMicros = RttEstimator.smooth(state.rttMicros, context.nowNanos - probe.startedNanos);
             context.effects.add(new Membership.Effect.RttMeasured(state.member, context.nowNanos - probe.startedNanos));
