@@ -67,7 +67,8 @@ final class CatchUpTracker {
         return isRecent(peer) && extend(peer);
     }
 
-    private boolean isRecent(Address peer) {
+    /** Returns whether this peer has arrived recently, and so may be catching up. */
+    boolean isRecent(Address peer) {
         return !untilNanos.isEmpty() && untilNanos.getOrDefault(peer, Long.MIN_VALUE) >= replica.nowNanos;
     }
 

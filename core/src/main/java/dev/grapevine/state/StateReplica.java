@@ -310,7 +310,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void exchange() {
         Address peer = randomPeer();
-        if (peer != null) scuttlebutt.begin(peer);
+        if (peer == null) return;
+        scuttlebutt.begin(peer);
+        if (!catchUp.isRecent(peer)) return;
+        // A peer that is catching up cannot pass current writes on, so it must not use up their round.
+        List<Address> established = new ArrayList<>(members.livePeers());
+        established.removeIf(catchUp::isRecent);
+        if (!established.isEmpty()) scuttlebutt.begin(established.get(random.nextInt(established.size())));
     }
 
     /**
@@ -460,7 +466,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     // ---- effects ----
 
-    /** Sends a message, over TCP if it is too large for a datagram. */
+    /** Sends a message with best effort. */
     void send(Address to, StateMessage message) {
         send(to, message, false);
     }
