@@ -13,13 +13,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** Receipts claim only what is known, and a wait for them ends by naming who is missing. */
 class DeliveryReceiptTest {
-    private static final byte[] NEEDS_TCP = new byte[20_000];
+    private static final byte[] LARGE = new byte[20_000];
 
-    /** Keeps node-1 alive, but from getting large messages. */
-    private static Partition blockTcp(SimulatedCluster cluster) {
-        Partition noTcp = new Partition.Groups(new int[] {0, 1});
-        cluster.simulation().network().partition(noTcp, Partition.Scope.TCP);
-        return noTcp;
+    /** Keeps node-1 alive, but from getting large messages: it has no TCP, and less than the minimum MTU. */
+    private static void blockLargeMessages(SimulatedCluster cluster) {
+        Partition paths = new Partition.Groups(new int[] {0, 1});
+        cluster.simulation().network().partition(paths, Partition.Scope.TCP).limitMtu(paths, 400);
     }
 
     private static List<String> missing(CompletableFuture<?> wait) {
@@ -29,9 +28,9 @@ class DeliveryReceiptTest {
 
     @GrapevineTest(nodes = 4, seeds = 3)
     void aFailedMemberDoesNotStandInForALiveOne(SimulatedCluster cluster) {
-        blockTcp(cluster);
+        blockLargeMessages(cluster);
         Topic.Publication publication =
-                cluster.node(0).topic("t").publish(NEEDS_TCP).join();
+                cluster.node(0).topic("t").publish(LARGE).join();
         Duration start = cluster.now();
         CompletableFuture<Topic.Delivery> all = publication.deliveredToAll();
         cluster.runFor(Duration.ofSeconds(2));
@@ -47,9 +46,9 @@ class DeliveryReceiptTest {
     @GrapevineTest(nodes = 3, seeds = 3)
     void theWaitEndsWhenTheMessageExpires(SimulatedCluster cluster) {
         Topic topic = cluster.node(0).topic("t");
-        blockTcp(cluster);
+        blockLargeMessages(cluster);
         Topic.Publication stuck =
-                topic.withRetention(Duration.ofSeconds(5)).publish(NEEDS_TCP).join();
+                topic.withRetention(Duration.ofSeconds(5)).publish(LARGE).join();
 
         assertThat(missing(stuck.deliveredToAll())).containsExactly("node-1");
         assertThat(cluster.now()).isLessThan(Duration.ofSeconds(10));
@@ -57,11 +56,10 @@ class DeliveryReceiptTest {
 
     @GrapevineTest(nodes = 3, seeds = 3)
     void aLateMessageDoesNotHideTheReceiptOfAnEarlierOne(SimulatedCluster cluster) {
-        blockTcp(cluster);
+        blockLargeMessages(cluster);
         Topic topic = cluster.node(0).topic("t");
         Topic.Publication small = topic.publish("small").join();
-        CompletableFuture<Topic.Delivery> large =
-                topic.publish(NEEDS_TCP).join().deliveredToAll(Duration.ofSeconds(10));
+        CompletableFuture<Topic.Delivery> large = topic.publish(LARGE).join().deliveredToAll(Duration.ofSeconds(10));
         cluster.runFor(Duration.ofMillis(500));
 
         assertThat(small.deliveredToAll(Duration.ofSeconds(5)).join()).isEqualTo(new Topic.Delivery(3, 3));
@@ -70,11 +68,11 @@ class DeliveryReceiptTest {
 
     @GrapevineTest(nodes = 3, seeds = 3)
     void aMemberThatGaveAMessageUpDoesNotAcknowledgeIt(SimulatedCluster cluster) {
-        blockTcp(cluster);
+        blockLargeMessages(cluster);
         Topic topic = cluster.node(0).topic("t").withRetention(Duration.ofMinutes(10));
         List<Topic.Loss> losses = new ArrayList<>();
         cluster.node(1).topic("t").onLost(losses::add);
-        Topic.Publication stuck = topic.publish(NEEDS_TCP).join();
+        Topic.Publication stuck = topic.publish(LARGE).join();
         Topic.Publication next = topic.publish("small").join();
         cluster.eventually("node-1 gives up", Duration.ofMinutes(2), () -> !losses.isEmpty());
 
