@@ -1,0 +1,140 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.Topic;
+import dev.grapevine.WriteResult;
+import dev.grapevine.membership.Member;
+import dev.grapevine.transport.TransportMode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A dead pod's address goes to a pod of another application with the same cluster name. The two stay apart. */
+class AddressReuseTest {
+    private static final long SEED = Long.getLong("grapevine.seed", 1);
+    private static final int NODES = 5;
+    private static final int VICTIM = 4; // not a seed: whoever answers at a seed's address is joined on purpose
+
+    /** Writes and publishes under its own name, and notes everything that it ever sees of another application. */
+    private static final class Application {
+        final String name;
+        final SimulatedCluster cluster;
+        final List<String> foreign = new ArrayList<>();
+
+        Application(String name, SimulatedCluster cluster) {
+            this.name = name;
+            this.cluster = cluster;
+            cluster.deploy(node -> {
+                node.onMember(change -> see(node, "member", change.member().name()));
+                node.state().lwwMap("map").listen("", change -> see(node, "key", change.key()));
+                node.topic("topic").subscribe(message -> see(node, "message", message.asString()));
+                node.onRumor(rumor -> see(node, "rumor", rumor.asString()));
+                node.onQuery(query -> see(node, "query", query.sender()));
+                return node;
+            });
+            cluster.awaitJoined();
+        }
+
+        private void see(Grapevine node, String kind, String text) {
+            if (!text.startsWith(name)) foreign.add(node.name() + " saw the " + kind + " " + text);
+        }
+
+        void work() {
+            for (Grapevine node : cluster.up()) {
+                node.state()
+                        .lwwMap("map")
+                        .put(node.name(), new byte[cluster.random().nextBoolean() ? 10 : 5_000]);
+                node.topic("topic").publish(node.name());
+                node.gossip(node.name());
+                node.query("who").send();
+            }
+        }
+
+        void assertUndisturbed() {
+            assertThat(foreign).isEmpty();
+            cluster.awaitJoined();
+            Grapevine writer = cluster.up().getLast();
+            assertThat(writer.members()).extracting(Member::name).allMatch(member -> member.startsWith(name));
+            writer.state()
+                    .lwwMap("map")
+                    .put(name, "last")
+                    .thenCompose(WriteResult::replicatedToAll)
+                    .join();
+            writer.topic("topic")
+                    .publish(name)
+                    .thenCompose(Topic.Publication::deliveredToAll)
+                    .join();
+        }
+    }
+
+    @ParameterizedTest(name = "{0}, key: {1}, {2} s after the crash")
+    @CsvSource({
+        "AUTO, false, 0", "AUTO, true, 0", "AUTO, false, 20", "AUTO, true, 20",
+        "TCP, false, 0", "TCP, true, 0", "TCP, false, 20", "TCP, true, 20"
+    })
+    void clustersDoNotMerge(TransportMode transport, boolean hasKey, int downSeconds) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
+            cluster.settings(pods("orders", transport, hasKey));
+            Application orders = new Application("orders", cluster);
+            Application billing =
+                    new Application("billing", cluster.startOtherCluster(3, pods("billing", transport, hasKey)));
+            workFor(5, orders, billing);
+
+            cluster.crash(VICTIM);
+            workFor(downSeconds, orders, billing);
+            cluster.reuseAddress(VICTIM, billing.cluster);
+            workFor(60, orders, billing);
+
+            orders.assertUndisturbed();
+            billing.assertUndisturbed();
+            cluster.start(VICTIM);
+            workFor(10, orders, billing);
+            orders.assertUndisturbed();
+            billing.assertUndisturbed();
+        }
+    }
+
+    @Test
+    void aRestartedNodeDoesNotJoinStrangersAtTheAddressesInItsDataDirectory(@TempDir Path disks) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
+            cluster.settings(
+                    i -> pods("orders", TransportMode.AUTO, true).apply(i).dataDirectory(disks.resolve("disk" + i)));
+            Application orders = new Application("orders", cluster);
+            Application billing =
+                    new Application("billing", cluster.startOtherCluster(3, pods("billing", TransportMode.AUTO, true)));
+            cluster.runFor(Duration.ofMinutes(1));
+
+            cluster.crash(3);
+            cluster.reuseAddress(VICTIM, billing.cluster);
+            cluster.start(3);
+            workFor(30, orders, billing);
+
+            orders.assertUndisturbed();
+            billing.assertUndisturbed();
+        }
+    }
+
+    private static void workFor(int seconds, Application one, Application other) {
+        for (int i = 0; i < seconds; i += 5) {
+            one.work();
+            other.work();
+            one.cluster.runFor(Duration.ofSeconds(5));
+        }
+    }
+
+    private static IntFunction<Grapevine.Builder> pods(String application, TransportMode transport, boolean hasKey) {
+        return index -> {
+            Grapevine.Builder builder =
+                    Grapevine.builder(application + "-" + index).transport(transport);
+            return hasKey ? builder.encryptionKey(new byte[32]) : builder;
+        };
+    }
+}
