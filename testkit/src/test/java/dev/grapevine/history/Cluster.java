@@ -7,8 +7,10 @@ import dev.grapevine.history.History.Note;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.sim.Host;
+import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Network;
 import dev.grapevine.sim.Simulation;
+import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,6 +39,9 @@ final class Cluster implements AutoCloseable {
 
     /** Small enough for a burst to overflow a subscriber's queue. */
     private static final long HEAP_BYTES = 64 << 20;
+
+    /** What an MTU of 1,280 bytes leaves over IPv6. */
+    private static final int SMALL_MTU_PAYLOAD_BYTES = 1_232;
 
     private static final String SERVICE = "pods";
 
@@ -72,14 +77,16 @@ final class Cluster implements AutoCloseable {
     private final List<Pod> pods = new ArrayList<>();
     private final Set<Pod> startedBefore = new HashSet<>();
     private final Path disks;
+    private Strangers strangers; // null unless the plan reuses addresses
     private int names;
     private int bootingHost = -1;
+    private int degradedHosts;
     private int faultsInEffect;
     private boolean calm;
 
     Cluster(long seed) {
         random = new SplittableRandom(seed);
-        plan = Plan.draw(random);
+        plan = Plan.draw(random, new SplittableRandom(~seed));
         simulated = SimulatedCluster.of(plan.together() ? plan.members() : 1, seed);
         history = new History(plan, simulated);
         try {
@@ -104,6 +111,7 @@ final class Cluster implements AutoCloseable {
     /** Starts the initial members from nothing. */
     void coldStart() {
         for (int i = 0; i < simulated.size(); i++) pods.add(newPod(i < plan.participants()));
+        buildNetwork();
         simulated.deploy(this::open);
         simulated.settings(this::builder);
         publishAddresses();
@@ -111,6 +119,45 @@ final class Cluster implements AutoCloseable {
             runUntil(() -> history.running().stream().allMatch(Instance::isReady), SYNC_TIMEOUT);
             add(pods.size() < plan.participants());
         }
+    }
+
+    // ---- the network ----
+
+    private void buildNetwork() {
+        NetworkPlan network = plan.network();
+        if (network.stacks().stream().anyMatch(stack -> stack != IpStack.IPV4)) simulated.ipStacks(network::stack);
+        if (network.reusesAddresses()) strangers = new Strangers(this, simulated);
+    }
+
+    /** Applies the lasting degradations to a host, before its first process runs. */
+    private void degradeHost(int host) {
+        for (Degradation degradation : plan.network().lasting()) {
+            boolean isIncompletePair = degradation == Degradation.PAIR_DISCONNECTED && host == 1;
+            if (plan.network().affects(degradation, host) && !isIncompletePair) degrade(degradation, host, 1);
+        }
+    }
+
+    /** @param other the other host of a disconnected pair */
+    Fault degrade(Degradation degradation, int host, int other) {
+        return switch (degradation) {
+            case UDP_DROPPED -> simulated.dropUdp(host);
+            case TCP_DROPPED -> simulated.dropTcp(host);
+            case TCP_REJECTED -> simulated.rejectTcp(host);
+            case SMALL_MTU -> simulated.limitMtu(SMALL_MTU_PAYLOAD_BYTES, host);
+            case SIDECAR -> simulated.sidecar(host);
+            case PORT_MAPPING -> simulated.portMapping(host);
+            case PAIR_DISCONNECTED -> simulated.disconnect(host, other);
+        };
+    }
+
+    /** If the plan says so, gives the address of a process that has ended to another application. */
+    private void releaseAddress(Instance ended) {
+        if (strangers != null && random.nextBoolean()) strangers.takeAddressOf(ended);
+    }
+
+    Grapevine.Builder withNetworkSettings(Grapevine.Builder builder) {
+        builder.transport(plan.network().transport());
+        return plan.network().encrypted() ? builder.encryptionKey(new byte[32]) : builder;
     }
 
     // ---- processes ----
@@ -123,6 +170,7 @@ final class Cluster implements AutoCloseable {
 
     /** Starts a process with a new name and no data on the host of one that has ended. */
     Instance replace(Instance ended) {
+        releaseAddress(ended);
         pods.set(ended.host, newPod(ended.opensRings));
         return start(() -> simulated.start(ended.host));
     }
@@ -130,6 +178,7 @@ final class Cluster implements AutoCloseable {
     /** Starts a process under the name of one that has ended. */
     Instance restart(Instance ended, boolean keepDisk) {
         if (!keepDisk) pods.set(ended.host, new Pod(ended.name, names++, ended.opensRings));
+        releaseAddress(ended);
         return start(() -> simulated.start(ended.host));
     }
 
@@ -170,7 +219,7 @@ final class Cluster implements AutoCloseable {
     private Grapevine.Builder builder(int host) {
         bootingHost = host;
         Pod pod = pods.get(host);
-        Grapevine.Builder builder = Grapevine.builder(pod.name())
+        Grapevine.Builder builder = withNetworkSettings(Grapevine.builder(pod.name()))
                 .seeds(SERVICE + ":7946")
                 .coldStartTimeout(COLD_START_TIMEOUT)
                 .heapBytes(HEAP_BYTES)
@@ -187,13 +236,14 @@ final class Cluster implements AutoCloseable {
                 .setDnsRecord(
                         SERVICE,
                         history.running().stream()
-                                .map(instance -> host(instance).address())
+                                .flatMap(instance -> host(instance).addresses().stream())
                                 .toList());
     }
 
     private Grapevine open(Grapevine node) {
         if (bootingHost < 0) return node; // a default node, which the settings replace before it runs
         Pod pod = pods.get(bootingHost);
+        if (bootingHost == degradedHosts) degradeHost(degradedHosts++);
         Instance instance =
                 new Instance(history.instances().size(), bootingHost, node, pod.opensRings(), history.now());
         history.add(instance);
@@ -303,7 +353,7 @@ final class Cluster implements AutoCloseable {
     }
 
     Host host(Instance instance) {
-        return simulation().hosts().get(instance.host);
+        return simulated.host(instance.host);
     }
 
     int hosts() {

@@ -11,7 +11,8 @@ record Invariant(String name, BiConsumer<History, Checks> check) {
                     LifecycleInvariants.ALL,
                     StateInvariants.ALL,
                     TopicInvariants.ALL,
-                    RpcInvariants.ALL)
+                    RpcInvariants.ALL,
+                    NetworkInvariants.ALL)
             .flatMap(List::stream)
             .toList();
 

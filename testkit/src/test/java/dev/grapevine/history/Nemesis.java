@@ -6,6 +6,7 @@ import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
 import dev.grapevine.sim.Partition;
+import dev.grapevine.testkit.Fault;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -63,7 +64,9 @@ final class Nemesis {
         while (history.now() < end) {
             FaultKind kind = cluster.pick(kinds);
             double length = Math.min(random.nextDouble(0.1, cluster.pick(List.of(3, 12, 45))), end - history.now() + 3);
-            inBackground(() -> inject(kind, length));
+            List<Degradation> passing = cluster.plan.network().passing();
+            if (!passing.isEmpty() && random.nextInt(3) == 0) degrade(cluster.pick(passing), length);
+            else inBackground(() -> inject(kind, length));
             cluster.sleep(random.nextDouble(longestGap));
         }
     }
@@ -147,9 +150,25 @@ final class Nemesis {
 
     private void block(Partition partition, Partition.Scope scope, String description, double seconds) {
         cluster.network().partition(partition, scope);
+        outage(description, seconds, () -> cluster.network().heal(partition));
+    }
+
+    /** Degrades the network of one member, of several, or of all. */
+    private void degrade(Degradation degradation, double seconds) {
+        List<Instance> running = history.running();
+        List<Instance> victims = random.nextInt(3) == 0 ? running : someOf(running);
+        Instance other = cluster.pick(running);
+        List<Fault> faults = victims.stream()
+                .map(victim -> cluster.degrade(degradation, victim.host, other.host))
+                .toList();
+        String peer = degradation == Degradation.PAIR_DISCONNECTED ? " from " + other : "";
+        outage(degradation + " at " + victims + peer, seconds, () -> faults.forEach(Fault::heal));
+    }
+
+    private void outage(String description, double seconds, Runnable heal) {
         if (outages++ == 0) outageSince = history.now();
         lasting(null, description, seconds, () -> {
-            cluster.network().heal(partition);
+            heal.run();
             // TCP doubles its retransmission timeout, so a connection may stay silent for as long again.
             if (--outages == 0)
                 cluster.after(Math.max(0, history.now() - outageSince - History.SETTLING), cluster.hold());
@@ -159,9 +178,9 @@ final class Nemesis {
     /** Splits the cluster, except for one member that reaches both sides. */
     private void bridge(List<Instance> side, Instance bridge, double seconds) {
         BitSet near = hosts(side);
-        near.clear(bridge.host);
+        near.clear(cluster.host(bridge).index());
         BitSet far = allBut(near);
-        far.clear(bridge.host);
+        far.clear(cluster.host(bridge).index());
         String description = "partition of " + side + ", bridged by " + bridge;
         block(new Partition.OneWay(near, far), Partition.Scope.ALL, description, seconds);
         block(new Partition.OneWay(far, near), Partition.Scope.ALL, description + " (way back)", seconds);
@@ -405,9 +424,9 @@ final class Nemesis {
                 0, random.nextBoolean() ? 1 : 1 + random.nextInt(Math.max(1, shuffled.size() / 2))));
     }
 
-    private static BitSet hosts(List<Instance> instances) {
+    private BitSet hosts(List<Instance> instances) {
         BitSet hosts = new BitSet();
-        instances.forEach(instance -> hosts.set(instance.host));
+        instances.forEach(instance -> hosts.set(cluster.host(instance).index()));
         return hosts;
     }
 

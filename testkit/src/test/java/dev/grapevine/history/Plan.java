@@ -23,7 +23,8 @@ record Plan(
         boolean disks,
         int stateBytesPerSecond,
         Set<Feature> features,
-        Set<FaultKind> faults) {
+        Set<FaultKind> faults,
+        NetworkPlan network) {
     enum Feature {
         STATE,
         LARGE_VALUES,
@@ -32,7 +33,8 @@ record Plan(
         RINGS
     }
 
-    static Plan draw(RandomGenerator random) {
+    /** The network has its own generator, so that it does not change the rest of a seed's plan. */
+    static Plan draw(RandomGenerator random, RandomGenerator networkRandom) {
         int members = random.nextInt(3, random.nextInt(4) == 0 ? 10 : 6);
         Set<Feature> features = subset(Feature.class, 0.3, random);
         if (features.contains(Feature.LARGE_VALUES)) features.add(Feature.STATE);
@@ -44,7 +46,8 @@ record Plan(
                 random.nextInt(8) == 0,
                 random.nextInt(4) == 0 ? 1 << 20 : 1 << 16,
                 features,
-                subset(FaultKind.class, random.nextDouble(0.1, 0.5), random));
+                subset(FaultKind.class, random.nextDouble(0.1, 0.5), random),
+                NetworkPlan.draw(members, networkRandom));
     }
 
     boolean has(Feature feature) {
