@@ -5,7 +5,7 @@ import java.util.List;
 
 /** The address families of a simulated host. Two hosts can exchange packets only if they share one. */
 public enum IpStack {
-    /** An address in 10.0.0.0/8. */
+    /** An address from 10.0.0.1 upward. */
     IPV4,
     /** An address in 2001:db8::/64, which is outside the private ranges. */
     IPV6,
@@ -22,7 +22,7 @@ public enum IpStack {
     /**
      * Returns the addresses of a host with this stack, IPv4 first.
      *
-     * @param number distinguishes the host from all others, {@code 0..16777213}
+     * @param number distinguishes the host from all others, {@code >= 0}
      */
     public List<Address> addresses(int number) {
         Address v4 = Address.ipv4(0x0A00_0001 + number, PORT);

@@ -27,6 +27,8 @@ import java.util.random.RandomGenerator;
 /** Injects a scenario's faults. Each fault has its own generator, so that removing one does not change the others. */
 final class FaultInjector {
     private static final long STARVED_RUN_NANOS = 50_000_000;
+    /** The number of the first address that a host moves to; in IPv4, 11.0.0.1. */
+    private static final int MOVED_ADDRESSES = 1 << 24;
 
     private final ScenarioRun run;
     private final Simulation sim;
@@ -295,10 +297,9 @@ final class FaultInjector {
     }
 
     private void move(Host host) {
-        Address address =
-                Address.ipv4(0x0B00_0001 + host.index(), host.address().port());
-        sim.move(host, address);
-        sim.command(host, new MemberCommand.SetAddress(address));
+        sim.move(host, IpStack.of(host).addresses(MOVED_ADDRESSES + host.index()));
+        sim.command(host, new MemberCommand.SetAddress(host.address()));
+        run.announceBothFamilies(host);
     }
 
     /** Kills a host's process, and restarts the next host at its address. */

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigResolveOptions;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.OpenRing;
 import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
@@ -44,6 +45,8 @@ public final class Scenario {
             "mass-crash",
             "churn",
             "two-clusters",
+            "networks",
+            "address-reuse",
             "swarm",
             "leases",
             "years",
@@ -100,6 +103,10 @@ public final class Scenario {
     final long durationNanos;
     final Link link;
     final long bytesPerSecond;
+
+    /** The address families, assigned to the hosts of each cluster in turn. */
+    final List<IpStack> ipStacks;
+
     final List<Fault> faults = new ArrayList<>();
     private final int listedFaults;
     final List<Workload> writes = new ArrayList<>();
@@ -135,6 +142,14 @@ public final class Scenario {
         if (durationNanos == 0) throw root.error("duration must be positive");
         ConfigSection network = root.section("network");
         bytesPerSecond = (long) network.number("bytes-per-second", 0, 0, 1e12);
+        ipStacks = switch (network.choice("ip", List.of("ipv4", "ipv6", "dual", "mixed"), "ipv4")) {
+            case "ipv4" -> List.of(IpStack.IPV4);
+            case "ipv6" -> List.of(IpStack.IPV6);
+            case "dual" -> List.of(IpStack.DUAL);
+            default -> List.of(IpStack.DUAL, IpStack.IPV6);
+        };
+        if (protocol != null && ipStacks.contains(IpStack.DUAL))
+            throw network.error(protocol.name() + " does not support hosts with two addresses");
         link = readLink(network, seed);
         List<Integer> without = root.integers("without");
         List<ConfigSection> sections = root.sections("faults");

@@ -6,6 +6,7 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
+import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.PacketCapture;
 import dev.grapevine.sim.Simulation;
@@ -108,7 +109,7 @@ public final class ScenarioRun {
                         SEED_NAME.substring(0, SEED_NAME.indexOf(':')),
                         sim.hosts().stream()
                                 .filter(host -> !factory.isClone(host) && (host.isUp() || sim.nowNanos() == 0))
-                                .map(Host::address)
+                                .flatMap(host -> host.addresses().stream())
                                 .toList());
     }
 
@@ -249,7 +250,9 @@ public final class ScenarioRun {
     /** Adds a node that starts after {@code delayNanos} and joins through the first members. */
     Host addNode(long delayNanos) {
         int index = sim.hosts().size();
-        Host host = sim.add(Address.ipv4(0x0A00_0001 + index, 7946), factory, Duration.ofNanos(delayNanos));
+        IpStack stack = scenario.ipStacks.get(index / scenario.clusters % scenario.ipStacks.size());
+        Host host = sim.add(stack.addresses(index).getFirst(), factory, Duration.ofNanos(delayNanos));
+        if (stack == IpStack.DUAL) sim.move(host, stack.addresses(index));
         if (scenario.bytesPerSecond > 0) sim.bandwidth(host, scenario.bytesPerSecond);
         sim.after(Duration.ofNanos(delayNanos), () -> join(host));
         return host;
@@ -262,6 +265,7 @@ public final class ScenarioRun {
     void join(Host host) {
         if (scenario.protocolSettings.persistState() && host.boots() > 1)
             sim.command(host, PersistedState.restore(sim.backup(host)));
+        announceBothFamilies(host);
         if (leases != null) leases.open(host);
         if (scenario.joinByName) {
             sim.command(host, new MemberCommand.Join(List.of(SEED_NAME)));
@@ -275,6 +279,11 @@ public final class ScenarioRun {
             if (i != host.index() && !hasLeft(sim.hosts().get(i)))
                 seeds.add(sim.hosts().get(i));
         join(host, seeds.isEmpty() ? List.of(sim.hosts().get(first)) : seeds);
+    }
+
+    /** Tells the machine of a dual-stack host its addresses, as the socket driver does. */
+    void announceBothFamilies(Host host) {
+        if (IpStack.of(host) == IpStack.DUAL) sim.command(host, new MemberCommand.SetListenAddresses(host.addresses()));
     }
 
     /** Returns whether a host is among the first of its cluster, through which the others join. */
@@ -307,8 +316,10 @@ public final class ScenarioRun {
     private void join(Host host, List<Host> seeds) {
         sim.command(
                 host,
-                new MemberCommand.Join(
-                        seeds.stream().map(seed -> seed.address().toString()).toList()));
+                new MemberCommand.Join(seeds.stream()
+                        .flatMap(seed -> seed.addresses().stream())
+                        .map(Address::toString)
+                        .toList()));
     }
 
     private void every(long nanos, Runnable action) {
