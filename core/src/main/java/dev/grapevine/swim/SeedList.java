@@ -204,11 +204,12 @@ final class SeedList {
     }
 
     void onResolved(String host, int port, List<Address> addresses) {
+        if (addresses.isEmpty()) return; // the name of a dead pod; its last address may be a stranger's by now
         List<Address> sorted = new ArrayList<>(addresses); // DNS servers rotate their records
         sorted.sort(null);
         for (Seed seed : seeds) {
             if (!seed.host.equals(host) || seed.port != port || !seed.needsResolving) continue;
-            if (!sorted.isEmpty()) seed.addresses = sorted; // otherwise keep the old ones: DNS may be down
+            seed.addresses = sorted;
             contact(seed);
         }
     }

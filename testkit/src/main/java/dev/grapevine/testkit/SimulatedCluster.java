@@ -43,6 +43,7 @@ public final class SimulatedCluster implements AutoCloseable {
     private final List<Deployment<?>> deployments = new ArrayList<>();
     private IntFunction<Grapevine.Builder> settings;
     private IntFunction<IpStack> ipStacks = index -> IpStack.IPV4;
+    private boolean seedsByName;
 
     SimulatedCluster(int size, long seed, IntFunction<Grapevine.Builder> settings, Set<Integer> without) {
         this(size, new VirtualNetwork(seed, without), settings);
@@ -151,6 +152,15 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
+     * Restarts all nodes with their seeds given as host names instead of addresses. Like a pod's, such a name stops
+     * resolving when its address is {@linkplain #reuseAddress reused}, until its node starts again.
+     */
+    public void seedsByName() {
+        seedsByName = true;
+        settings(settings);
+    }
+
+    /**
      * Creates an instance of your application on every node, including nodes that start later.
      *
      * @param factory called with each node as it starts
@@ -166,15 +176,21 @@ public final class SimulatedCluster implements AutoCloseable {
         Grapevine.Builder builder = settings.apply(index);
         for (int i = 0, left = SEEDS; i < hosts.size() && left > 0; i++) {
             if (i == index) continue;
-            for (Address address : hosts.get(i).addresses()) builder.seeds(address.toString());
+            if (seedsByName) builder.seeds(hostName(i));
+            else for (Address address : hosts.get(i).addresses()) builder.seeds(address.toString());
             left--;
         }
+        simulation.network().setDnsRecord(hostName(index), hosts.get(index).addresses());
         return hosts.get(index)
                 .start(() -> builder.start(node -> {
                     if (index < nodes.size()) nodes.set(index, node);
                     else nodes.add(node);
                     for (Deployment<?> deployment : deployments) deployment.start(node);
                 }));
+    }
+
+    private String hostName(int index) {
+        return "host-" + hosts.get(index).host().index();
     }
 
     private void terminate(int index) {
@@ -378,7 +394,8 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /**
      * Kills a node and gives its address to a new node of another cluster, as when a pod's IP is reused. If the killed
-     * node starts again, it has a new address.
+     * node starts again, it has a new address. The first four nodes are seeds: without {@link #seedsByName}, the others
+     * join whoever has their addresses.
      *
      * @param other from {@link #startOtherCluster}
      * @return the new node, which has an address of its own if shrinking skips this fault
@@ -391,6 +408,7 @@ public final class SimulatedCluster implements AutoCloseable {
         Host dead = host(index);
         List<Address> addresses = dead.addresses();
         simulation.move(dead, network.spareAddresses(IpStack.of(dead)));
+        simulation.network().setDnsRecord(hostName(index), List.of());
         int successor = other.addHost();
         simulation.move(other.hosts.get(successor).host(), addresses);
         return other.boot(successor);

@@ -122,6 +122,24 @@ class AddressReuseTest {
         }
     }
 
+    @Test
+    void aSeedsNameThatNoLongerResolvesDoesNotLeadToItsOldAddress() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
+            cluster.settings(pods("orders", TransportMode.AUTO, true));
+            cluster.seedsByName();
+            Application orders = new Application("orders", cluster);
+            Application billing =
+                    new Application("billing", cluster.startOtherCluster(3, pods("billing", TransportMode.AUTO, true)));
+            cluster.runFor(Duration.ofSeconds(5));
+
+            cluster.reuseAddress(0, billing.cluster);
+            workFor(120, orders, billing);
+
+            orders.assertUndisturbed();
+            billing.assertUndisturbed();
+        }
+    }
+
     private static void workFor(int seconds, Application one, Application other) {
         for (int i = 0; i < seconds; i += 5) {
             one.work();
