@@ -126,7 +126,9 @@ final class Cluster implements AutoCloseable {
     private void buildNetwork() {
         NetworkPlan network = plan.network();
         if (network.stacks().stream().anyMatch(stack -> stack != IpStack.IPV4)) simulated.ipStacks(network::stack);
-        if (network.reusesAddresses()) strangers = new Strangers(this, simulated);
+        if (!network.reusesAddresses()) return;
+        simulated.seedsByName();
+        strangers = new Strangers(this, simulated);
     }
 
     /** Applies the lasting degradations to a host, before its first process runs. */

@@ -106,6 +106,8 @@ final class Nemesis {
         history.add(null, new Split(side, seconds));
         block(Partition.isolate(hosts(side)), Partition.Scope.ALL, "partition of " + side, seconds);
         cluster.sleep(seconds - 3);
+        if (side.size() == 1 && cluster.active().size() > 1)
+            history.add(side.getFirst(), new NetworkInvariants.HealthWhileAlone(side.getFirst().node.health()));
         List<Instance> rest = new ArrayList<>(cluster.active());
         rest.removeAll(side);
         for (List<Instance> group : List.of(side, rest)) {

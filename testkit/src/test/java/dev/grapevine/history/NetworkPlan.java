@@ -66,6 +66,13 @@ record NetworkPlan(
         return stacks.get(host % stacks.size());
     }
 
+    /** Returns whether a degradation lasts on the path between two processes. */
+    boolean degrades(Degradation degradation, Instance one, Instance other) {
+        return degradation == Degradation.PAIR_DISCONNECTED
+                ? affects(degradation, one.host) && affects(degradation, other.host)
+                : affects(degradation, one.host) || affects(degradation, other.host);
+    }
+
     /** Returns whether a degradation lasts on this host. The disconnected pair is hosts 1 and 2, so that both can join through host 0. */
     boolean affects(Degradation degradation, int host) {
         return lasting.contains(degradation)

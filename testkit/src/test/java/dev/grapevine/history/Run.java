@@ -12,7 +12,8 @@ final class Run {
     /** How long the member lists may take to agree after the last fault. */
     static final double RECOVERY = 600;
 
-    private static final double QUIET = 35;
+    static final double QUIET = 35;
+
     private static final double CALL_INTERVAL = 0.2;
 
     private final Cluster cluster;
@@ -51,7 +52,10 @@ final class Run {
         if (rings != null && cluster.isCalm()) rings.restartIfStopped();
         if (state != null) state.lastWrites();
         cluster.sleep(QUIET);
-        for (Instance survivor : cluster.active()) cluster.workloads().forEach(workload -> workload.finish(survivor));
+        for (Instance survivor : cluster.active()) {
+            cluster.workloads().forEach(workload -> workload.finish(survivor));
+            cluster.history.add(survivor, new NetworkInvariants.FinalHealth(survivor.node.health()));
+        }
     }
 
     /** Waits for the faults to end and the member lists to agree. The workloads rest meanwhile, to save time. */
