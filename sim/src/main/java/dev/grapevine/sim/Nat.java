@@ -7,7 +7,8 @@ import java.util.Map;
 /**
  * The UDP side of a port mapping, as Linux's connection tracking does it for {@code docker run -p}. A flow that a peer
  * begins keeps the published port in both directions. A flow that the host begins leaves from another port, which only
- * that peer can answer, and only until the flow expires.
+ * that peer can answer, and only until the flow expires. While it lasts, that port also answers the peer's datagrams to
+ * the published one. Linux avoids this by rewriting the peer's port, but not every NAT does.
  */
 final class Nat {
     /** The source port of the flows that the host begins. */

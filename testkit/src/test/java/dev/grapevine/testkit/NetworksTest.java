@@ -1,6 +1,7 @@
 package dev.grapevine.testkit;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.IpStack;
@@ -38,6 +39,7 @@ class NetworksTest {
         PORT_MAPPING_AT_ONE(cluster -> cluster.portMapping(LAST)),
         PORT_MAPPING(SimulatedCluster::portMapping),
         PORT_MAPPING_AND_TCP_DROPPED(PORT_MAPPING, TCP_DROPPED),
+        PORT_MAPPING_AT_ONE_AND_TCP_DROPPED(PORT_MAPPING_AT_ONE, TCP_DROPPED),
         TWO_REGIONS(NetworksTest::separateRegions),
         THROTTLED(NetworksTest::throttleAll);
 
@@ -110,6 +112,26 @@ class NetworksTest {
                     cluster.ipStacks(i -> i == LAST * singles || i == 1 ? single : IpStack.DUAL);
                     new FeatureTour(cluster).run();
                 }
+    }
+
+    @Test
+    void aReducedMtuIsNoLongerReportedOnceItHealsEvenWithoutLargeMessages() {
+        try (SimulatedCluster cluster = cluster(TransportMode.AUTO, Profile.LAN)) {
+            cluster.awaitJoined();
+            Grapevine node = cluster.node(0);
+            Fault tunnel = cluster.limitMtu(1_252);
+            node.topic("large").publish(new byte[2_000]);
+            cluster.eventually(
+                    "it is reported",
+                    Duration.ofSeconds(10),
+                    () -> node.health().has(NodeHealth.Kind.MTU_REDUCED));
+            cluster.runFor(Duration.ofSeconds(10));
+            tunnel.heal();
+            cluster.eventually(
+                    "the report ends",
+                    Duration.ofSeconds(35),
+                    () -> node.health().reasons().isEmpty());
+        }
     }
 
     private static void tourAfterChange(Network network, TransportMode transport, Profile profile, Duration wait) {

@@ -111,7 +111,7 @@ final class Channels {
         SegmentAck ack = receiver.add(segment, context.nowNanos);
         try {
             for (ByteBuffer frame; (frame = receiver.nextFrame()) != null; ) inbox.onReassembled(frame, arrival);
-            writer.add(arrival.source().replyTo(), TransportMessage.TYPE, ack, false);
+            writer.addNamedReply(arrival.source().replyTo(), ack);
             context.addIncompleteBytes(receiver.bufferedBytes() - bufferedBytes);
         } catch (MalformedPacketException e) {
             context.onBadPacket(e.reason(), peer);

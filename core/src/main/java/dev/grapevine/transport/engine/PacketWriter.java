@@ -31,6 +31,7 @@ final class PacketWriter {
     private Carrier carrier = Carrier.UDP;
     private int capacity;
     private boolean isBestEffort; // whether it has such a message
+    private boolean namesSender;
 
     PacketWriter(TransportContext context, Paths paths, Carriers carriers, Inbox inbox) {
         this.context = context;
@@ -59,6 +60,11 @@ final class PacketWriter {
         return true;
     }
 
+    /** Adds a reply that says who sends it, because a NAT may give it another port than the one that was addressed. */
+    void addNamedReply(Address peer, TransportMessage reply) {
+        if (add(peer, TransportMessage.TYPE, reply, false)) namesSender = true;
+    }
+
     private Carrier carrierFor(Address peer, boolean bestEffort) {
         Carrier reply = bestEffort ? null : inbox.replyCarrier(peer);
         return reply != null ? reply : paths.carrier(peer, bestEffort);
@@ -76,6 +82,7 @@ final class PacketWriter {
         carrier = on;
         capacity = space;
         isBestEffort = false;
+        namesSender = false;
         body.clear();
     }
 
@@ -116,8 +123,8 @@ final class PacketWriter {
             capacity = Math.min(capacity, carriers.allowance(peer) - Sender.MAX_BYTES);
         if (!carrier.isRelay() && (isReply || context.host.memberAt(peer) != null)) context.host.piggyback(packer);
         if (body.position() == 0) return;
+        if ((isBestEffort || namesSender) && carrier.isUdp()) put(new Sender(context.self.address()));
         if (isBestEffort) {
-            if (carrier.isUdp()) put(new Sender(context.self.address()));
             int packetBytes = carriers.packetBytes(peer, body.position() + PathProbe.MAX_UNPADDED_BYTES);
             // The peer checks the way of small replies.
             PathProbe probe = isReply && packetBytes <= TransportSettings.MIN_PACKET_BYTES

@@ -39,6 +39,9 @@ final class Path {
 
     long nextSearchNanos = NEVER;
 
+    /** When to try the full size again, while a reduced one is reported. */
+    long nextMtuRetestNanos = NEVER;
+
     /** When a TCP connection last failed; {@link #NEVER} if one has worked since. */
     long tcpFailedNanos = NEVER;
 

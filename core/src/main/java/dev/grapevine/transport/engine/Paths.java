@@ -34,6 +34,7 @@ final class Paths {
     private static final int LARGE_PACKETS_BEFORE_SEARCH = 4;
     private static final int PEERS_BEFORE_ASSUMING_TCP = 2;
     private static final int MAX_RETEST_DOUBLINGS = 5;
+    private static final int MTU_RETEST_DOUBLINGS = 6;
     private static final int MAX_LIVE_CHECK_DOUBLINGS = 2;
     private static final int MAX_FAILED_CHECK_DOUBLINGS = 7;
     private static final long SEARCH_INTERVAL_NANOS = 600_000_000_000L; // RFC 8899, PMTU_RAISE_TIMER
@@ -88,6 +89,7 @@ final class Paths {
         if (path != null) return path;
         Member member = context.host.memberAt(peer);
         if (member == null || !member.address().equals(peer)) return null;
+        if (peer.equals(context.self.address())) return null; // a failed member had it before this node
         Carrier carrier = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? Carrier.TCP : preferred;
         int token;
         do token = context.newToken();
@@ -118,7 +120,13 @@ final class Paths {
 
     void afterSend(Address to) {
         Path path = paths.get(to);
-        if (path != null && isWorse(path) && context.nowNanos >= path.nextRetestNanos) retest(path);
+        if (path == null) return;
+        if (isWorse(path) && context.nowNanos >= path.nextRetestNanos) retest(path);
+        if (path.reported != null && path.reported.isMtuReduced() && context.nowNanos >= path.nextMtuRetestNanos) {
+            // Searches need large messages, and the report must end without them too.
+            path.nextMtuRetestNanos = context.nowNanos + context.backoffNanos(MTU_RETEST_DOUBLINGS);
+            carriers.probeUdp(to, path.token, context.settings.maxPacketBytes());
+        }
     }
 
     /** Notes a packet that is more than half full. Several make it worthwhile to search for a larger size. */
