@@ -43,6 +43,9 @@ final class Cluster implements AutoCloseable {
     /** What an MTU of 1,280 bytes leaves over IPv6. */
     private static final int SMALL_MTU_PAYLOAD_BYTES = 1_232;
 
+    /** How long a join that began while the seeds still named an address may take to arrive there. */
+    private static final double ADDRESS_COOLDOWN = 2;
+
     private static final String SERVICE = "pods";
 
     /** Longer than any partition, since a node that reaches no seed for this long rightly assumes a cold start. */
@@ -154,7 +157,7 @@ final class Cluster implements AutoCloseable {
 
     /** If the plan says so, gives the address of a process that has ended to another application. */
     private void releaseAddress(Instance ended) {
-        if (strangers != null && random.nextBoolean()) strangers.takeAddressOf(ended);
+        if (strangers != null && history.now() - ended.endedAt >= ADDRESS_COOLDOWN) strangers.takeAddressOf(ended);
     }
 
     Grapevine.Builder withNetworkSettings(Grapevine.Builder builder) {

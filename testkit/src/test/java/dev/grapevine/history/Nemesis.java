@@ -107,7 +107,9 @@ final class Nemesis {
         block(Partition.isolate(hosts(side)), Partition.Scope.ALL, "partition of " + side, seconds);
         cluster.sleep(seconds - 3);
         if (side.size() == 1 && cluster.active().size() > 1)
-            history.add(side.getFirst(), new NetworkInvariants.HealthWhileAlone(side.getFirst().node.health()));
+            history.add(
+                    side.getFirst(),
+                    new NetworkInvariants.HealthWhileAlone(side.getFirst().node.health()));
         List<Instance> rest = new ArrayList<>(cluster.active());
         rest.removeAll(side);
         for (List<Instance> group : List.of(side, rest)) {

@@ -63,7 +63,10 @@ final class NetworkInvariants {
     private static void isolationIsVisible(History history, Checks checks) {
         for (Event<HealthWhileAlone> report : history.events(HealthWhileAlone.class))
             checks.require(
-                    !report.fact().health().isCurrent(), report, report.instance().name, () -> "it claims to be current");
+                    !report.fact().health().isCurrent(),
+                    report,
+                    report.instance().name,
+                    () -> "it claims to be current");
     }
 
     private static void forAllFinalReports(History history, BiConsumer<Event<FinalHealth>, List<Instance>> action) {
