@@ -47,6 +47,7 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     private @Nullable Target target;
     private long lastAskedNanos = Long.MIN_VALUE / 2;
     private long nextDeadlineNanos;
+    private long peersSinceNanos = Long.MAX_VALUE; // since when there are live peers
     private boolean hasLostAllPeers;
     private boolean isAlone; // this node is the whole cluster
     private boolean isLagging;
@@ -107,6 +108,7 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     private void updatePeers(ProtocolContext context) {
         boolean hasLivePeers = context.liveMembers() > 1;
+        peersSinceNanos = hasLivePeers ? Math.min(peersSinceNanos, context.nowNanos()) : Long.MAX_VALUE;
         hasLostAllPeers = !hasLivePeers
                 && context.freshSnapshot().members().stream().anyMatch(member -> member.status() == Status.FAILED);
         isAlone = !hasLivePeers && !hasLostAllPeers && !context.isJoining() && !context.hasNameConflict();
@@ -190,6 +192,7 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     private void publishChange(long nowNanos, List<Effect<StalenessMessage>> effects) {
         long stalenessNanos = nowNanos - currentAsOfNanos();
+        if (nowNanos - peersSinceNanos < ASK_AFTER_PERIODS * periodNanos) return; // they could not confirm it yet
         // With hysteresis, so that a node near the limit does not fill the log.
         if (isLagging ? stalenessNanos > ASK_AFTER_PERIODS * periodNanos : stalenessNanos < laggingAfterNanos()) return;
         isLagging = !isLagging;

@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Message.Announce.Kind;
@@ -44,7 +45,7 @@ final class JoinHandler {
 
     void onJoin(Message.Join join, Route from) {
         Member joiner = join.self();
-        memberList.self.onObservedAddress(join.to(), from);
+        memberList.self.onJoinedThrough(join.to(), from);
         int row = context.table.row(joiner.name());
         if (row < 0 || context.table.member(row).isPlausibleSuccessor(joiner.generation(), joiner.incarnation())) {
             if (row < 0 || context.table.member(row).address().equals(joiner.address())) {
@@ -74,8 +75,10 @@ final class JoinHandler {
     // Tells a peer the source address of its packet, because a multi-homed node cannot know which of its addresses is
     // reachable.
     void sendObservedAddress(Member peer, Route from) {
-        if (!from.isStream() && !from.address().equals(peer.address()))
-            context.send(from, new Message.ObservedAddress(from.address()));
+        // The source port of a connection is ephemeral.
+        Address source =
+                from.isStream() ? from.address().withPort(peer.address().port()) : from.address();
+        if (!source.equals(peer.address())) context.send(from, new Message.ObservedAddress(source));
     }
 
     /**

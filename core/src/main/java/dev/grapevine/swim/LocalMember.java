@@ -101,8 +101,18 @@ final class LocalMember {
                         .thenComparing(other -> other.low() ^ lost.low(), Long::compareUnsigned));
     }
 
-    /** Handles a peer's report of this node's source address. */
+    /** Handles a peer's report of this node's source address, which it sends only if that is not advertised. */
     void onObservedAddress(Address address, Route peer) {
+        onReachedAt(address, peer, false);
+    }
+
+    /** Handles the address through which a peer joins. */
+    void onJoinedThrough(Address address, Route peer) {
+        onReachedAt(address, peer, context.table.size() > 1);
+    }
+
+    /** @param isInUse whether other members may be reaching this node at its advertised address */
+    private void onReachedAt(Address address, Route peer, boolean isInUse) {
         // A peer on the same host reaches every local address, even ones that other hosts cannot.
         for (Address local : interfaces)
             if (local.withPort(0).equals(peer.address().withPort(0))) return;
@@ -112,7 +122,9 @@ final class LocalMember {
         boolean isOtherFamily = address.v6() != self.address().v6();
         if (!addressConfirmed) {
             addressConfirmed = true;
-            moveTo(address, isOtherFamily ? self.address() : self.alternateAddress());
+            // The only address that looked usable has turned out not to be, as that of a container bridge.
+            boolean wasWrong = !isInUse && self.alternateAddress() == null;
+            moveTo(address, wasWrong ? null : isOtherFamily ? self.address() : self.alternateAddress());
         } else if (isOtherFamily && !alternateConfirmed) {
             alternateConfirmed = true;
             moveTo(self.address(), address);

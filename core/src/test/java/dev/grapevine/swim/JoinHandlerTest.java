@@ -170,6 +170,25 @@ class JoinHandlerTest {
     }
 
     @Test
+    void aJoinerOverTcpLearnsThatItAdvertisesAContainerBridge() {
+        Address bridge = Address.ipv4(0xAC11_0001, 7946);
+        Address reachable = new Address(0xFD00L << 48, 2, 7946, true);
+        Membership joiner = new Membership(member(1).withAddress(bridge, 0), LAN, random(2));
+        handle(
+                joiner,
+                new Input.CommandReceived(
+                        new MemberCommand.SetListenAddresses(List.of(bridge, reachable), List.of(bridge))));
+        Route stream = new Route(reachable.withPort(50_000), -7);
+        List<Effect> replies = handle(seed, new Input.Received(stream, new Message.Join(joiner.self(), address(0))));
+        handle(
+                joiner,
+                new Input.Received(
+                        new Route(address(0), 1),
+                        sent(replies, Message.ObservedAddress.class).get(stream.address())));
+        assertThat(joiner.self().addresses()).containsExactly(reachable);
+    }
+
+    @Test
     void anAnnouncementDoesNotResurrectAFailedMember() {
         Member failed = member(5, 1000, 0, Status.FAILED);
         handle(

@@ -1,0 +1,35 @@
+package dev.grapevine.testkit;
+
+import static java.time.Duration.ofSeconds;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
+import dev.grapevine.WriteResult;
+import dev.grapevine.sim.IpStack;
+
+class DualStackTest {
+    private static final int NODES = 5;
+
+    /** A dual-stack node starts with IPv4 as its main address, and swaps the two when a peer reaches it over IPv6. */
+    @GrapevineTest(nodes = NODES, seeds = 12)
+    void swappingAddressesDoesNotLookLikeABlockedPath(SimulatedCluster cluster) {
+        cluster.ipStacks(i -> i < 2 ? IpStack.IPV6 : IpStack.DUAL);
+        cluster.awaitJoined();
+        cluster.node(4)
+                .state()
+                .lwwMap("m")
+                .put("k", new byte[100_000])
+                .thenCompose(WriteResult::replicatedToAll)
+                .join();
+        for (int restarted = 0; restarted < NODES; restarted++) {
+            cluster.always("healthy", ofSeconds(10), () -> cluster.up().stream().allMatch(DualStackTest::isHealthy));
+            cluster.crash(restarted);
+            cluster.runFor(ofSeconds(8));
+            cluster.start(restarted).initialSync(ofSeconds(10)).join();
+        }
+    }
+
+    private static boolean isHealthy(Grapevine node) {
+        return node.health().status() == NodeHealth.Status.HEALTHY;
+    }
+}
