@@ -10,6 +10,7 @@ import dev.grapevine.stack.StalenessMessage.Request;
 import dev.grapevine.stack.StalenessMessage.Response;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.wire.Hash;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -31,6 +32,8 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     /** What a peer had at {@code askedNanos} and this node still lacks. The peer last confirmed it at {@code renewedNanos}. */
     private record Target(Address peer, long askedNanos, long renewedNanos, List<SequenceRange> missing) {}
 
+    private record Asked(Address peer, long atNanos) {}
+
     // Times in periods. A period is a probe interval, but at least a second.
     private static final long MIN_PERIOD_NANOS = 1_000_000_000;
     private static final int ASK_AFTER_PERIODS = 2; // so that probes alone suffice while digests match
@@ -38,11 +41,13 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     private static final int LAGGING_AFTER_PERIODS = 5;
     private static final int MAX_RETRY_PERIODS = 10;
     private static final int CHECKS_PER_PERIOD = 10;
+    private static final int MAX_OUTSTANDING = 8;
     private static final int ORIGINS_PER_BUCKET = 4;
 
     private final StateReplica state;
     private final boolean hasState;
     private final long periodNanos;
+    private final ArrayDeque<Asked> outstanding = new ArrayDeque<>(MAX_OUTSTANDING);
     private long confirmedNanos;
     private @Nullable Target target;
     private long lastAskedNanos = Long.MIN_VALUE / 2;
@@ -138,8 +143,11 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
         lastAskedNanos = context.nowNanos();
         List<SequenceRange> ranges = state.syncRanges();
         int buckets = Math.clamp(ranges.size() / ORIGINS_PER_BUCKET, 1, StalenessMessage.MAX_BUCKETS);
-        for (Address peer : peers)
+        for (Address peer : peers) {
+            if (outstanding.size() == MAX_OUTSTANDING) outstanding.removeFirst();
+            outstanding.add(new Asked(peer, lastAskedNanos));
             effects.add(new Effect.Send<>(peer, new Request(lastAskedNanos, hashes(ranges, buckets))));
+        }
     }
 
     private Response respond(Request request) {
@@ -163,7 +171,7 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     }
 
     private void onResponse(Address from, Response response, long nowNanos) {
-        if (response.askedNanos() > lastAskedNanos) return; // not an echo
+        if (!outstanding.remove(new Asked(from, response.askedNanos()))) return;
         List<SequenceRange> missing = new ArrayList<>(response.ranges());
         if (state.awaitsValues()) missing.addAll(state.syncRanges()); // somebody has these, even if this peer does not
         missing.removeIf(this::isSettled);
