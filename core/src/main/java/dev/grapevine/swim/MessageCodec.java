@@ -85,8 +85,7 @@ final class MessageCodec {
             case Message.ConfirmRequest(String name, long generation, long incarnation) ->
                 new Message.ConfirmRequest(name(name, f), generation(generation, f), incarnation(incarnation, f));
             case Message.Join(Member self, Address to, int receiver) ->
-                new Message.Join(
-                        member(self, f, onMember), f.reachable(to), f.hasMore(receiver != 0) ? f.i32(receiver) : 0);
+                new Message.Join(member(self, f, onMember), f.reachable(to), f.i32(receiver));
             case Message.ObservedAddress(Address address) -> new Message.ObservedAddress(f.reachable(address));
             case Message.SyncRequest(int bits, int[] hashes) -> {
                 int visitedBits = f.u8(bits, TableDigest.MIN_BITS, TableDigest.MAX_BITS);

@@ -879,7 +879,9 @@ class MembershipTest {
                 .as("an address is contacted only after a lookup")
                 .isEmpty();
         assertThat(handle(new Input.Resolved("seed.example", 7000, List.of())))
-                .as("DNS is down")
+                .as("the name of a dead pod, whose last address may be a stranger's")
+                .isEmpty();
+        assertThat(handle(new Input.Resolved("seed.example", 7000, List.of(address(5)))))
                 .anyMatch(Effect.SendByStream.class::isInstance);
         addMembers(5);
         List<Effect> effectsAfterJoin =
