@@ -377,6 +377,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public boolean isCongested() {
+            return membership.isCongested();
+        }
+
+        @Override
         public void piggyback(Predicate<TypedMessage> packer) {
             if (membership.queue().size() > 0)
                 membership.queue().drain(update -> packer.test(typed(update)), membership.retransmitLimit());

@@ -12,7 +12,7 @@ final class LocalHealth {
     /** Up to this size, suspicions cause too little traffic to sustain an overload. */
     static final int SMALL_CLUSTER = 8;
 
-    private static final int REFUTATION_LEAK_INTERVALS = 8; // one refutation is forgotten in this time
+    private static final int REFUTATION_LEAK_INTERVALS = 10; // one refutation is forgotten in this time
     private static final int TOLERATED_REFUTATIONS = 2;
     private static final int MAX_REFUTATIONS = 8;
     private static final int MAX_HEALTHY_SCORE = 2;
@@ -30,6 +30,7 @@ final class LocalHealth {
     private long connectedSinceNanos;
     private long degradedNanos = Long.MIN_VALUE / 2;
     private long lastDelayNanos = Long.MIN_VALUE / 2;
+    private long lastRefutationNanos = Long.MIN_VALUE / 2;
     private long refutationsExpireNanos; // when the leaky bucket of refutations is empty
     private int directAcks;
     private boolean selfPreserving;
@@ -86,12 +87,20 @@ final class LocalHealth {
         lastDelayNanos = context.nowNanos;
     }
 
-    /** Records that another member has refuted a suspicion or a failure declaration. */
+    /**
+     * Records that another member has refuted a suspicion or a failure declaration. Only one per interval counts, so that
+     * the burst after a partition does not look like an overload.
+     */
     void onRefuted() {
-        long stepNanos = REFUTATION_LEAK_INTERVALS * context.settings.probeIntervalNanos();
+        if (context.nowNanos - lastRefutationNanos < context.settings.probeIntervalNanos()) return;
+        lastRefutationNanos = context.nowNanos;
         refutationsExpireNanos = Math.min(
-                Math.max(refutationsExpireNanos, context.nowNanos) + stepNanos,
-                context.nowNanos + MAX_REFUTATIONS * stepNanos);
+                Math.max(refutationsExpireNanos, context.nowNanos) + refutationLeakNanos(),
+                context.nowNanos + MAX_REFUTATIONS * refutationLeakNanos());
+    }
+
+    private long refutationLeakNanos() {
+        return REFUTATION_LEAK_INTERVALS * context.settings.probeIntervalNanos();
     }
 
     /** Records a failure that was probably caused by this node's own host or network. */
@@ -132,6 +141,10 @@ final class LocalHealth {
         return nanos * (score + 1);
     }
 
+    boolean hasHighScore() {
+        return score > MAX_HEALTHY_SCORE;
+    }
+
     /** Returns whether the score is low and the node has not been degraded recently. */
     boolean isHealthy() {
         return score <= MAX_HEALTHY_SCORE
@@ -143,24 +156,33 @@ final class LocalHealth {
      * instead of not at all, as they would in a partition. The node then slows down the work that can wait.
      */
     boolean isOverloaded() {
-        return score > MAX_HEALTHY_SCORE
+        return hasHighScore()
                 && context.nowNanos - lastDelayNanos < 2 * scale(context.settings.probeIntervalNanos());
     }
 
-    /** Scales the delay of gossip or a retry by the score while this node is overloaded. */
-    long backOff(long nanos) {
-        return isOverloaded() ? scale(nanos) : nanos;
+    /**
+     * Returns how frequent refutations are in the cluster, from 0 (rare) to 6. Each false suspicion is gossiped twice,
+     * which keeps further members too busy to ack in time. All nodes see the refutations, so they back off together.
+     */
+    private int refutationLevel() {
+        if (context.nowNanos >= refutationsExpireNanos || context.table.live() <= SMALL_CLUSTER) return 0;
+        long recent = Math.ceilDiv(refutationsExpireNanos - context.nowNanos, refutationLeakNanos());
+        return (int) Math.max(0, recent - TOLERATED_REFUTATIONS);
     }
 
-    /**
-     * Returns how much longer a probe waits for a member whose host has accepted a connection: up to 12 intervals while
-     * refutations are frequent, otherwise 0. Each false suspicion is gossiped twice, which keeps further members too busy
-     * to ack in time. All nodes see the refutations, so they back off together.
-     */
+    /** Returns whether this node is overloaded, or frequent refutations suggest that others are. */
+    boolean isCongested() {
+        return isOverloaded() || refutationLevel() > 0;
+    }
+
+    /** Stretches the delay of gossip or of a retry while the cluster {@linkplain #isCongested is congested}. */
+    long backOff(long nanos) {
+        return Math.max(isOverloaded() ? scale(nanos) : nanos, nanos + nanos * refutationLevel() / 2);
+    }
+
+    /** Returns how much longer a probe waits for a member whose host has accepted a connection; usually 0. */
     long busyGraceNanos() {
-        if (context.table.live() <= SMALL_CLUSTER) return 0;
-        long toleratedNanos = TOLERATED_REFUTATIONS * REFUTATION_LEAK_INTERVALS * context.settings.probeIntervalNanos();
-        return Math.max(0, refutationsExpireNanos - context.nowNanos - toleratedNanos) / 4;
+        return 2 * refutationLevel() * context.settings.probeIntervalNanos();
     }
 
     /** Returns when the node was last marked as degraded; far in the past if never. */

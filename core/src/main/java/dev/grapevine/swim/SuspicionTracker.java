@@ -420,7 +420,7 @@ final class SuspicionTracker {
         int deferred = 0;
         for (MemberState state : context.table.states(Status.SUSPECT)) {
             if (state.suspicion == null) continue;
-            state.suspicion.isPartOfOutage = context.health.busyGraceNanos() == 0 && !context.health.isOverloaded();
+            state.suspicion.isPartOfOutage = !context.health.isCongested();
             if (!state.suspicion.deferred) continue;
             deferred++;
             scheduleCheck(

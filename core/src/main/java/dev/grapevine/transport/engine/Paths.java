@@ -32,6 +32,7 @@ final class Paths {
     private static final int SEARCH_ROUNDS = 2;
     private static final int MAX_ESCALATED = 16; // an overloaded node must not answer loss with connections
     private static final int LARGE_PACKETS_BEFORE_SEARCH = 4;
+    private static final int CONGESTED_ESCALATION_DOUBLINGS = 3; // one per eight ack timeouts
     private static final int PEERS_BEFORE_ASSUMING_TCP = 2;
     private static final int MAX_RETEST_DOUBLINGS = 5;
     private static final int MTU_RETEST_DOUBLINGS = 6;
@@ -53,6 +54,7 @@ final class Paths {
     private final Timers<Timer> timers = new Timers<>();
     private long sweepNanos = Long.MAX_VALUE;
     private int escalated;
+    private long nextEscalationNanos; // applies only during congestion
     private int tcpOnlyPeers; // found since UDP last worked to anybody
 
     /** @param resend sends the messages of a packet again */
@@ -203,7 +205,7 @@ final class Paths {
     private void probeCarriers(Path path, PathCheck check) {
         probe(path, path.carrier);
         if (!path.carrier.equals(preferred)) probe(path, preferred);
-        if (check.round >= TCP_ROUND && !check.isEscalated && escalated < MAX_ESCALATED) {
+        if (check.round >= TCP_ROUND && !check.isEscalated && escalated < MAX_ESCALATED && mayEscalate()) {
             check.isEscalated = true;
             escalated++;
         }
@@ -213,6 +215,14 @@ final class Paths {
         int asked = 0;
         for (Address relay : context.host.sampleRelays(RELAYS_PER_ROUND + 1))
             if (!relay.equals(path.peer) && asked++ < RELAYS_PER_ROUND) probe(path, Carrier.via(relay));
+    }
+
+    /** In an overload every path is silent at times, and trying TCP and relays for each would keep it going. */
+    private boolean mayEscalate() {
+        if (!context.host.isCongested()) return true;
+        if (context.nowNanos < nextEscalationNanos) return false;
+        nextEscalationNanos = context.nowNanos + context.backoffNanos(CONGESTED_ESCALATION_DOUBLINGS);
+        return true;
     }
 
     private void probeSmallerSizes(Path path, PathCheck check) {

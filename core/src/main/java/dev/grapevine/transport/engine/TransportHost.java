@@ -47,6 +47,11 @@ public interface TransportHost {
         return List.of();
     }
 
+    /** Returns whether silence is more likely due to overload than to a broken path. */
+    default boolean isCongested() {
+        return false;
+    }
+
     /** Offers messages for the free space of a packet; {@code packer} returns false for one that does not fit. */
     default void piggyback(Predicate<TypedMessage> packer) {}
 }
