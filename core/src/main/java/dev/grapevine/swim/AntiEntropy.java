@@ -24,6 +24,7 @@ final class AntiEntropy {
     private final Prober prober;
     private long lastSyncNanos = Long.MIN_VALUE / 2;
     private int catchUpProbes; // remaining in the catch-up burst
+    private long catchUpNanos = Long.MIN_VALUE / 2; // when the last burst in a large cluster began
     private long servedSinceNanos;
     private int served;
 
@@ -69,6 +70,7 @@ final class AntiEntropy {
      */
     void startCatchUp() {
         catchUpProbes = CATCH_UP_PROBES;
+        if (context.table.live() > MemberAnnouncer.SMALL_CLUSTER) catchUpNanos = context.nowNanos;
         long dueNanos = context.nowNanos + catchUpDelayNanos();
         if (dueNanos < context.timers.deadlineNanos(new Timer.ProbeDue()))
             context.timers.set(new Timer.ProbeDue(), dueNanos);
@@ -76,7 +78,11 @@ final class AntiEntropy {
 
     /** Returns the time until the next regular probe. */
     long nextProbeDelayNanos() {
-        if (catchUpProbes == 0) return context.flapDamper.probeIntervalNanos();
+        if (catchUpProbes == 0) {
+            // A mass change raises the local health score, just when a lost announcement may need repair.
+            long rampNanos = Math.max(context.settings.probeIntervalNanos(), (context.nowNanos - catchUpNanos) / 4);
+            return Math.min(context.flapDamper.probeIntervalNanos(), rampNanos);
+        }
         catchUpProbes--;
         return catchUpDelayNanos();
     }

@@ -162,6 +162,14 @@ final class Streams {
             deadlines.set(stream.id, Math.max(context.nowNanos, nanos));
     }
 
+    /** Extends the time to authenticate by a local pause, during which this node has not answered the hellos. */
+    void onPause(long pauseNanos) {
+        for (long id : unauthenticated) {
+            long dueNanos = deadlines.deadlineNanos(id);
+            if (dueNanos != Long.MAX_VALUE) deadlines.set(id, dueNanos + pauseNanos);
+        }
+    }
+
     long nextDeadlineNanos() {
         return deadlines.nextDeadlineNanos();
     }

@@ -105,7 +105,7 @@ public final class Transport {
     }
 
     /**
-     * Handles datagrams, stream events and ticks, and ignores other inputs.
+     * Handles datagrams, stream events, pauses and ticks, and ignores other inputs.
      *
      * @return false for a datagram without valid messages; the machine then has nothing to do, not even {@link #flush}
      */
@@ -120,6 +120,7 @@ public final class Transport {
             case Input.StreamDrained(long stream) -> streams.onDrained(stream);
             case Input.StreamEnded(long stream) -> streams.finish(stream);
             case Input.StreamClosed(long stream, CloseReason reason) -> streams.onClosed(stream, reason);
+            case Input.Paused(long pauseNanos) -> streams.onPause(pauseNanos);
             case Input.Tick() -> {
                 streams.tick();
                 paths.tick();
