@@ -156,8 +156,7 @@ final class LocalHealth {
      * instead of not at all, as they would in a partition. The node then slows down the work that can wait.
      */
     boolean isOverloaded() {
-        return hasHighScore()
-                && context.nowNanos - lastDelayNanos < 2 * scale(context.settings.probeIntervalNanos());
+        return hasHighScore() && context.nowNanos - lastDelayNanos < 2 * scale(context.settings.probeIntervalNanos());
     }
 
     /**

@@ -345,7 +345,8 @@ public final class Membership {
 
     /** Returns whether the cluster seems overloaded or this node unhealthy, so that silence says little and extra traffic does harm. */
     public boolean isCongested() {
-        return context.table.size() > LocalHealth.SMALL_CLUSTER && (context.health.isCongested() || context.health.hasHighScore());
+        return context.table.size() > LocalHealth.SMALL_CLUSTER
+                && (context.health.isCongested() || context.health.hasHighScore());
     }
 
     /** Returns a 32-bit digest of the member table without members that left. Nodes that agree have the same digest. */

@@ -65,8 +65,7 @@ final class Examination {
         if (!contact.hasResponse()) return;
         try (Client client =
                 new Client(settings, 0, TransportSettings.DEFAULT.withMaxPacketBytes(transport.maxPacketBytes()))) {
-            CompletableFuture<@Nullable PathStatus> path =
-                    contact.needsTcp() ? CompletableFuture.completedFuture(null) : client.checkPath(contact.address());
+            CompletableFuture<PathStatus> path = contact.needsTcp() ? null : client.checkPath(contact.address());
             if (identity != null) {
                 MemberSession session = new MemberSession(client, contact);
                 checkBack(session, identity, usesUdp);
@@ -74,7 +73,7 @@ final class Examination {
                 findings.add(advertisedAddress(client, identity));
                 checkPeers(session, identity, maxPeers, output);
             }
-            if (usesUdp) findings.add(PathFindings.mtu("mtu", path.join()));
+            if (usesUdp) findings.add(PathFindings.mtu("mtu", path == null ? null : path.join()));
         }
     }
 

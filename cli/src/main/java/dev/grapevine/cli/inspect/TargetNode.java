@@ -55,7 +55,7 @@ final class TargetNode {
                 int count = socket.getInputStream().read(buffer);
                 if (count < 0)
                     throw new IOException(
-                            describeClose(address, describeRejection(keyRing != null, handshakeReceived)));
+                            describeClose(address, describeRejection(keyRing != null && handshakeReceived)));
                 handshakeReceived = true;
                 InspectionReport report = client.received(ByteBuffer.wrap(buffer, 0, count));
                 if (report != null) return report;
@@ -72,7 +72,11 @@ final class TargetNode {
                     switch (e.reason()) {
                         case OTHER_CLUSTER -> hostAndPort + " is not in cluster \"" + cluster + "\": see --cluster";
                         case ENCRYPTION_MISMATCH ->
-                            hostAndPort + " requires the cluster's key: set " + KeyOptions.VARIABLE;
+                            hostAndPort
+                                    + (keyRing == null
+                                            ? " requires the cluster's key: set "
+                                            : " is not encrypted: unset ")
+                                    + KeyOptions.VARIABLE;
                         default -> hostAndPort + " does not speak Grapevine's protocol, or another version of it";
                     });
         }
@@ -93,10 +97,9 @@ final class TargetNode {
         }
     }
 
-    private String describeRejection(boolean encrypted, boolean handshakeReceived) {
-        if (!encrypted)
-            return hostAndPort + " rejected the request: is its cluster named \"" + cluster + "\"? See --cluster";
+    // The hello names any other mismatch. The key is first used by the packet after it.
+    private String describeRejection(boolean sentEncrypted) {
         return hostAndPort
-                + (handshakeReceived ? " does not know this key" : " is not encrypted: unset " + KeyOptions.VARIABLE);
+                + (sentEncrypted ? " does not know this key" : " closed the connection: see 'grapevine doctor'");
     }
 }

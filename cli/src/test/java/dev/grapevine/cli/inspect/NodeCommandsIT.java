@@ -135,7 +135,7 @@ class NodeCommandsIT {
                             err -> assertThat(err).contains("does not know this key"),
                             err -> assertThat(err).contains("is not in cluster \"default\""),
                             err -> assertThat(err).contains("is not encrypted: unset"),
-                            err -> assertThat(err).contains("is its cluster named \"shop\"?"));
+                            err -> assertThat(err).contains("is not in cluster \"shop\""));
         }
     }
 

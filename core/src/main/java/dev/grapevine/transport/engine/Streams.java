@@ -129,10 +129,11 @@ final class Streams {
 
     private boolean onClientHello(Stream stream, ByteBuffer hello) {
         Envelope envelope = context.envelopeFor(hello);
-        stream.session = new StreamSession(
-                envelope, envelope.secret().derive(Purpose.HELLO, stream.id, context.nowNanos, 0));
+        stream.session =
+                new StreamSession(envelope, envelope.secret().derive(Purpose.HELLO, stream.id, context.nowNanos, 0));
         int receiverTag = stream.session.onClientHello(hello);
-        if (receiverTag != 0 && receiverTag != context.self.nameTag()) return false; // for a process that had this address
+        if (receiverTag != 0 && receiverTag != context.self.nameTag())
+            return false; // for a process that had this address
         write(stream, stream.session.serverHello());
         return true;
     }
