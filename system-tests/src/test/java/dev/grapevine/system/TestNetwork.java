@@ -2,10 +2,13 @@ package dev.grapevine.system;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +24,8 @@ public final class TestNetwork implements AutoCloseable {
     private final String tag;
     private final String network;
     private final Set<Integer> hosts = new TreeSet<>();
+    private final SortedSet<Path> etcFiles = new TreeSet<>();
+    private int chains;
 
     /** Creates a bridge without hosts. Skips the test if this machine does not allow it. */
     public TestNetwork() {
@@ -95,6 +100,35 @@ public final class TestNetwork implements AutoCloseable {
         inside(host, "route", "add", "224.0.0.0/4", "dev", "eth0");
     }
 
+    /** Runs {@code ip} on a host, for example with {@code "link set eth0 mtu 1280"}. */
+    public void configure(int host, String arguments) throws IOException {
+        createHost(host);
+        inside(host, arguments.split(" "));
+    }
+
+    /**
+     * Adds a chain to a host's nftables.
+     *
+     * @param hook where packets enter it, such as {@code "filter hook input priority 0"}
+     */
+    public void addChain(int host, String hook, String... rules) throws IOException {
+        Prerequisites.requireProgram("nft", "Debian package nftables");
+        List<String> command = new ArrayList<>(on(host));
+        command.add("nft");
+        command.add(
+                "table inet test { chain c%d { type %s; %s; }; }".formatted(chains++, hook, String.join("; ", rules)));
+        check(command);
+    }
+
+    /** Writes a file that replaces the one of this name in {@code /etc}. Running processes see later changes of it. */
+    public void writeEtcFile(int host, String name, String text) throws IOException {
+        Path folder = Path.of("/etc/netns", namespace(host)); // "ip netns exec" mounts its files
+        Files.createDirectories(folder);
+        Files.writeString(folder.resolve(name), text);
+        etcFiles.add(folder);
+        etcFiles.add(folder.resolve(name));
+    }
+
     /** Partitions the network: silently drops all packets between the two sides. */
     public void cut(Collection<Integer> side, Collection<Integer> otherSide) throws IOException {
         for (int host : side)
@@ -127,6 +161,10 @@ public final class TestNetwork implements AutoCloseable {
     private static void ip(String... args) throws IOException {
         List<String> command = new ArrayList<>(List.of("ip"));
         command.addAll(List.of(args));
+        check(command);
+    }
+
+    private static void check(List<String> command) throws IOException {
         int status = run(command.toArray(String[]::new));
         if (status != 0) throw new IOException(String.join(" ", command) + " ended with " + status);
     }
@@ -149,5 +187,6 @@ public final class TestNetwork implements AutoCloseable {
     public void close() throws IOException {
         for (int host : hosts) run("ip", "netns", "del", namespace(host));
         run("ip", "link", "del", tag);
+        for (Path file : etcFiles.reversed()) Files.deleteIfExists(file);
     }
 }

@@ -3,7 +3,6 @@ package dev.grapevine.system.kubernetes;
 import dev.grapevine.system.TestNetwork;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +60,6 @@ final class FakeKubernetes implements AutoCloseable {
     private final NameServer nameServer;
     private final Map<String, String> keys; // by service
     private final Map<String, Pod> pods = new TreeMap<>();
-    private final List<Path> files = new ArrayList<>();
     private int started;
 
     /** Kubernetes publishes a pod's address with a short delay. */
@@ -112,15 +110,8 @@ final class FakeKubernetes implements AutoCloseable {
         }
     }
 
-    /** Writes the file that {@code ip netns exec} mounts as the host's {@code /etc/resolv.conf}. */
     private void writeResolvConf(int host) throws IOException {
-        Path folder = Path.of("/etc/netns", network.namespace(host));
-        Path file = folder.resolve("resolv.conf");
-        if (Files.exists(file)) return;
-        Files.createDirectories(folder);
-        files.add(file);
-        files.add(folder);
-        Files.writeString(file, """
+        network.writeEtcFile(host, "resolv.conf", """
                 nameserver %s
                 search default.svc.cluster.local svc.cluster.local cluster.local
                 options ndots:5
@@ -144,6 +135,5 @@ final class FakeKubernetes implements AutoCloseable {
         for (Pod pod : pods.values()) pod.process.destroyForcibly().onExit().join();
         nameServer.close();
         network.close();
-        for (Path file : files) Files.deleteIfExists(file);
     }
 }
