@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Every feature works on every network of {@code docs/networking.md}, and no member is declared failed. */
 class NetworksTest {
     private static final long SEED = Long.getLong("grapevine.seed", 1);
-    private static final int NODES = 5;
+    private static final int NODES = Integer.getInteger("grapevine.nodes", 5);
     private static final int LAST = NODES - 1;
 
     enum Network {

@@ -20,7 +20,8 @@ final class Doctor {
         builder.environment().put("GRAPEVINE_KEY", MemberMain.KEY);
         Process process = builder.start();
         try {
-            JsonNode checks = JsonMapper.shared().readTree(process.getInputStream()).path("checks");
+            JsonNode checks =
+                    JsonMapper.shared().readTree(process.getInputStream()).path("checks");
             assertThat(checks).isNotEmpty();
             List<String> problems = checks.valueStream()
                     .filter(check -> check.hasNonNull("cause"))
@@ -35,7 +36,8 @@ final class Doctor {
 
     private static String describe(JsonNode problem) {
         System.out.println("doctor: " + problem);
-        String subject = problem.path(problem.hasNonNull("peer") ? "peer" : "check").asString();
+        String subject =
+                problem.path(problem.hasNonNull("peer") ? "peer" : "check").asString();
         return subject + ": " + problem.path("cause").asString();
     }
 }
