@@ -56,7 +56,7 @@ public final class AgentCommand implements Callable<Integer> {
 
     @Option(
             names = "--advertise",
-            paramLabel = "HOST[:PORT]",
+            paramLabel = "ADDRESS[:PORT]",
             description =
                     "The address, interface or host name at which others reach this agent, if it differs from --bind.")
     private @Nullable String advertise;
