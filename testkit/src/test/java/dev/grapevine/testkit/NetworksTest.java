@@ -82,6 +82,14 @@ class NetworksTest {
     }
 
     @Test
+    void droppedTcpDoesNotCostAConnectTimeoutAtEachHop() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(16, SEED)) {
+            cluster.dropTcp();
+            new FeatureTour(cluster).run();
+        }
+    }
+
+    @Test
     void theWanProfileWorksAcrossRegions() {
         tourAfterChange(Network.TWO_REGIONS, TransportMode.AUTO, Profile.WAN, Duration.ofMinutes(1));
     }

@@ -46,6 +46,8 @@ final class Connection implements Stream.Handler {
     private long activeNanos;
     private long progressNanos;
     private long stallDueNanos = NEVER;
+    private long connectDueNanos = NEVER;
+    private boolean isBypassed;
     private boolean replacesUdp;
 
     /** @param peer null for an accepted connection */
@@ -59,12 +61,18 @@ final class Connection implements Stream.Handler {
 
     void open(Address to) {
         stream = streams.open(to, context.host.receiverTag(to), CONNECT_TIMEOUTS * context.timeoutNanos, this);
+        connectDueNanos = context.nowNanos + context.timeoutNanos;
         onProgress(true);
         schedule();
     }
 
     boolean isReady() {
         return stream != null && stream.isReady();
+    }
+
+    /** Returns whether reliable messages take another way, because the peer's host is late to accept it. */
+    boolean isBypassed() {
+        return isBypassed && !isReady();
     }
 
     /** Returns whether closing it would lose nothing. */
@@ -123,6 +131,11 @@ final class Connection implements Stream.Handler {
     private void onProgress(boolean expectsMore) {
         progressNanos = context.nowNanos;
         stallDueNanos = expectsMore ? progressNanos + STALL_TIMEOUTS * context.timeoutNanos : NEVER;
+    }
+
+    @Override
+    public void onConnected(Stream connected) {
+        connectDueNanos = NEVER;
     }
 
     @Override
@@ -190,13 +203,15 @@ final class Connection implements Stream.Handler {
     }
 
     private void schedule() {
-        if (stream != null)
-            streams.setDeadline(stream, Math.min(Math.min(ackDueNanos, stallDueNanos), idleDueNanos(stream)));
+        if (stream == null) return;
+        long dueNanos = Math.min(Math.min(ackDueNanos, stallDueNanos), connectDueNanos);
+        streams.setDeadline(stream, Math.min(dueNanos, idleDueNanos(stream)));
     }
 
     @Override
     public void onDeadline(Stream open) {
         long now = context.nowNanos;
+        if (now >= connectDueNanos) bypass(open.remote);
         if (now >= ackDueNanos) streams.write(open, takeAck(open));
         if (now >= idleDueNanos(open) || now >= stallDueNanos && peer != null && pool.givesUp(peer, progressNanos)) {
             streams.close(open);
@@ -204,6 +219,27 @@ final class Connection implements Stream.Handler {
         }
         if (now >= stallDueNanos) stallDueNanos = now + 2 * context.timeoutNanos;
         schedule();
+    }
+
+    /**
+     * Races the attempt with another way, as in RFC 8305. Behind a firewall that drops TCP, a message would otherwise
+     * wait for the connect timeout at each hop of its gossip.
+     */
+    private void bypass(Address to) {
+        connectDueNanos = NEVER;
+        isBypassed = pool.hasOtherWay(to);
+        if (isBypassed) pool.onUnsent(to, takeReliable());
+    }
+
+    private List<Encodable> takeReliable() {
+        List<Encodable> reliable = new ArrayList<>();
+        for (Queued packet : queued) {
+            if (!packet.isReliable) continue;
+            reliable.add(packet.messages);
+            queuedBytes -= packet.messages.sizeBytes();
+        }
+        queued.removeIf(Queued::isReliable);
+        return reliable;
     }
 
     void close() {
@@ -216,8 +252,7 @@ final class Connection implements Stream.Handler {
     public void onClosed(Stream closed, CloseReason reason) {
         boolean hasStalled = context.nowNanos - progressNanos >= STALL_TIMEOUTS * context.timeoutNanos;
         boolean hasFailed = !closed.session.isReady() || ackedEnd < dataEnd && hasStalled;
-        List<Encodable> unsent = new ArrayList<>();
-        for (Queued packet : queued) if (packet.isReliable) unsent.add(packet.messages);
+        List<Encodable> unsent = takeReliable();
         queued.clear();
         pool.onClosed(this, hasFailed, ackedEnd < reliableEnd, unsent);
     }

@@ -31,10 +31,13 @@ final class ConnectionPool {
         /** Returns whether to give up a connection that has made no progress since then. */
         boolean givesUp(Address peer, long stalledSinceNanos);
 
+        /** Returns whether reliable messages can reach the peer without a connection. */
+        boolean hasOtherWay(Address peer);
+
         /** Reliable messages that were written may not have arrived. */
         void onLost(Address peer);
 
-        /** Reliable messages were never written, because the connection could not be opened. */
+        /** Reliable messages were never written, because the connection could not be opened in time. */
         void onUnsent(Address peer, List<Encodable> messages);
     }
 
@@ -133,6 +136,14 @@ final class ConnectionPool {
 
     boolean givesUp(Address peer, long stalledSinceNanos) {
         return listener.givesUp(peer, stalledSinceNanos);
+    }
+
+    boolean hasOtherWay(Address peer) {
+        return listener.hasOtherWay(peer);
+    }
+
+    void onUnsent(Address peer, List<Encodable> messages) {
+        listener.onUnsent(peer, messages);
     }
 
     void onClosed(Connection connection, boolean hasFailed, boolean hasLost, List<Encodable> unsent) {

@@ -202,7 +202,8 @@ public final class Transport {
 
     private boolean sendReliably(Address to, Encodable messages) {
         Connection connection = pool.find(to);
-        boolean lacksTcp = paths.hasTcpFailed(to) && (connection == null || !connection.isReady());
+        boolean lacksTcp = paths.hasTcpFailed(to) && (connection == null || !connection.isReady())
+                || connection != null && connection.isBypassed();
         if (channels.isBusy(to) || lacksTcp && context.isLiveMember(to)) return channels.send(to, messages);
         return pool.send(to, messages, true);
     }
@@ -414,6 +415,11 @@ public final class Transport {
         @Override
         public boolean givesUp(Address peer, long stalledSinceNanos) {
             return paths.givesUpConnection(peer, stalledSinceNanos);
+        }
+
+        @Override
+        public boolean hasOtherWay(Address peer) {
+            return context.isLiveMember(peer) && !paths.carrier(peer, true).isTcp() && !context.host.isCongested();
         }
 
         @Override
