@@ -372,8 +372,16 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public boolean knowsAllMembers() {
+            return !membership.hasPartialView();
+        }
+
+        @Override
         public List<Address> sampleRelays(int count) {
-            return context.samplePeers(count);
+            List<Address> relays = new ArrayList<>(context.samplePeers(count));
+            Member proven = membership.provenRelay();
+            if (proven != null && !relays.contains(proven.address())) relays.addFirst(proven.address());
+            return relays;
         }
 
         @Override
@@ -439,12 +447,14 @@ public final class NodeMachine implements Machine {
             // A ping without a digest is part of a bulk check or is relayed for another node.
             if (message instanceof Message.Ping ping && ping.digest() != 0)
                 protocols.beforeProbe(to.address(), context);
+            // Only neighbors are probed, so nothing else would find the way to another node of an overlay.
+            boolean isForStranger = message instanceof Message.Overlay && membership.memberAt(to.address()) == null;
             // A failed member must hear of its failure to return, even if by now only TCP reaches it.
             boolean asksToReturn = message instanceof Message.MemberRecord(Member member)
                     && member.status() == Status.FAILED
                     && member.address().equals(to.address());
             transport.send(
-                    to.address(), message.type(), message, asksToReturn ? Delivery.BEST_EFFORT : Delivery.DIRECT);
+                    to.address(), message.type(), message, asksToReturn || isForStranger ? Delivery.BEST_EFFORT : Delivery.DIRECT);
         }
     }
 

@@ -328,6 +328,11 @@ public final class Membership {
         return hasPartialView() && memberAt(address) == null ? 0 : context.table.addresses.nameTagAt(address);
     }
 
+    /** Returns the live member that last relayed an ack where neither UDP nor TCP got through; null for none. */
+    public @Nullable Member provenRelay() {
+        return prober.provenRelay();
+    }
+
     /** Tells the failure detector to which addresses its direct probes take TCP, for its evidence. */
     public void setUsesTcp(Predicate<Address> usesTcp) {
         prober.setUsesTcp(usesTcp);

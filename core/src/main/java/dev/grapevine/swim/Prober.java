@@ -96,6 +96,7 @@ final class Prober {
     private final Map<Integer, Probe> probes = new LinkedHashMap<>();
     private final Map<Integer, Relay> relays = new LinkedHashMap<>();
     private int sequence;
+    private @Nullable String provenRelay;
     private ToLongBiFunction<Member, Member> detour = (relay, target) -> -1;
     private Predicate<Address> usesTcp = address -> false;
 
@@ -267,7 +268,18 @@ final class Prober {
             Member nearest = Collections.min(candidates.subList(index, candidates.size()), byDetour);
             Collections.swap(candidates, index, candidates.indexOf(nearest));
         }
-        return candidates.subList(0, count);
+        List<Member> chosen = new ArrayList<>(candidates.subList(0, count));
+        Member proven = provenRelay();
+        if (count > 0 && proven != null && !proven.name().equals(probe.target.name()) && !chosen.contains(proven))
+            chosen.add(proven);
+        return chosen;
+    }
+
+    /** Returns the relay that last bridged a gap, if it is alive. Where few members can, a random sample misses them. */
+    @Nullable
+    Member provenRelay() {
+        Member relay = provenRelay == null ? null : context.table.member(provenRelay);
+        return relay != null && relay.status() == Status.ALIVE ? relay : null;
     }
 
     private void probeOverTcp(Probe probe, long timeoutNanos) {
@@ -394,6 +406,7 @@ final class Prober {
             state.rttMicros = RttEstimator.smooth(state.rttMicros, context.nowNanos - probe.startedNanos);
             context.effects.add(new Membership.Effect.RttMeasured(state.member, context.nowNanos - probe.startedNanos));
         }
+        if (type == ProbeType.INDIRECT && !probe.tcpAccepted) provenRelay = probe.relays.get(from.address());
         if (!isDirect && probe.udpTimedOut)
             context.effects.add(new Membership.Effect.DirectProbeFailed(state.member.address()));
         probe.callback.accept(true);

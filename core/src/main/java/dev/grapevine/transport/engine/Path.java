@@ -11,6 +11,9 @@ final class Path {
     final Address peer;
     final int token;
 
+    /** The best carrier that both ends have. */
+    Carrier preferred;
+
     /** The carrier of small messages. */
     Carrier carrier;
 
@@ -62,9 +65,10 @@ final class Path {
     @Nullable
     PathStatus reported;
 
-    Path(Address peer, int token, Carrier carrier, int packetBytes) {
+    Path(Address peer, int token, Carrier preferred, Carrier carrier, int packetBytes) {
         this.peer = peer;
         this.token = token;
+        this.preferred = preferred;
         this.carrier = carrier;
         this.packetBytes = packetBytes;
     }

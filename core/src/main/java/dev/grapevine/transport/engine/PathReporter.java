@@ -20,12 +20,10 @@ final class PathReporter {
     private static final int FAILED_SEARCHES = 2;
 
     private final TransportContext context;
-    private final Carrier preferred;
     private final Map<Address, PathStatus> degraded = new LinkedHashMap<>();
 
-    PathReporter(TransportContext context, Carrier preferred) {
+    PathReporter(TransportContext context) {
         this.context = context;
-        this.preferred = preferred;
     }
 
     List<PathStatus> degraded() {
@@ -34,7 +32,7 @@ final class PathReporter {
 
     /** Returns whether everything that seems wrong with the path has been tested often enough to report it. */
     boolean isSettled(Path path) {
-        return (path.carrier.equals(preferred) || path.preferredFailures >= PREFERRED_FAILURES)
+        return (path.carrier.equals(path.preferred) || path.preferredFailures >= PREFERRED_FAILURES)
                 && (!path.hasTcpFailed() || path.tcpFailures >= TCP_FAILURES)
                 && (path.failedSearches == 0 || path.failedSearches >= FAILED_SEARCHES);
     }
@@ -55,7 +53,7 @@ final class PathReporter {
                 new PathStatus(
                         member.name(),
                         path.peer,
-                        reachability(avoidsPreferred && preferred.isUdp(), path.carrier.isUdp()),
+                        reachability(avoidsPreferred && path.preferred.isUdp(), path.carrier.isUdp()),
                         reachability(isTcpBlocked, path.carrier.isTcp()),
                         path.packetBytes,
                         isMtuReduced,

@@ -53,6 +53,7 @@ final class Paths {
     private final Map<Integer, Path> byToken = new HashMap<>(); // never iterated
     private final Timers<Timer> timers = new Timers<>();
     private long sweepNanos = Long.MAX_VALUE;
+    private @Nullable Address lastRelay; // few members may bridge a gap, and one that did is likely to do so again
     private int escalated;
     private long nextEscalationNanos; // applies only during congestion
     private int tcpOnlyPeers; // found since UDP last worked to anybody
@@ -64,14 +65,15 @@ final class Paths {
         this.streams = streams;
         this.resend = resend;
         preferred = context.usesUdp() ? Carrier.UDP : Carrier.TCP;
-        reporter = new PathReporter(context, preferred);
+        reporter = new PathReporter(context);
     }
 
     // ---- sending
 
     Carrier carrier(Address to, boolean mayRelay) {
         Path path = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? open(to) : paths.get(to);
-        return path == null || path.carrier.isRelay() && !mayRelay ? preferred : path.carrier;
+        if (path == null) return preferred;
+        return path.carrier.isRelay() && !mayRelay ? path.preferred : path.carrier;
     }
 
     /** Returns the largest UDP payload for this address. */
@@ -85,18 +87,18 @@ final class Paths {
         return path != null && path.hasTcpFailed();
     }
 
-    /** Returns the path to a member, which is created if necessary; null if no member has this address. */
+    /** Returns the path to a member, which is created if necessary; null if the address is known to be no member's. */
     private @Nullable Path open(Address peer) {
         Path path = paths.get(peer);
         if (path != null) return path;
         Member member = context.host.memberAt(peer);
-        if (member == null || !member.address().equals(peer)) return null;
+        if (member == null ? context.host.knowsAllMembers() : !member.address().equals(peer)) return null;
         if (peer.equals(context.self.address())) return null; // a failed member had it before this node
         Carrier carrier = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? Carrier.TCP : preferred;
         int token;
         do token = context.newToken();
         while (byToken.containsKey(token));
-        path = new Path(peer, token, carrier, context.basePacketBytes());
+        path = new Path(peer, token, preferred, carrier, context.basePacketBytes());
         path.usedNanos = context.nowNanos;
         paths.put(peer, path);
         byToken.put(token, path);
@@ -159,7 +161,7 @@ final class Paths {
     }
 
     private boolean isWorse(Path path) {
-        return !path.carrier.equals(preferred) || path.hasTcpFailed();
+        return !path.carrier.equals(path.preferred) || path.hasTcpFailed();
     }
 
     // ---- checks
@@ -204,15 +206,17 @@ final class Paths {
 
     private void probeCarriers(Path path, PathCheck check) {
         probe(path, path.carrier);
-        if (!path.carrier.equals(preferred)) probe(path, preferred);
+        if (!path.carrier.equals(path.preferred)) probe(path, path.preferred);
         if (check.round >= TCP_ROUND && !check.isEscalated && escalated < MAX_ESCALATED && mayEscalate()) {
             check.isEscalated = true;
             escalated++;
         }
         if (!check.isEscalated) return;
-        if (!path.carrier.isTcp() && !preferred.isTcp() && check.round % TCP_ROUND == 0) probe(path, Carrier.TCP);
+        if (!path.carrier.isTcp() && !path.preferred.isTcp() && check.round % TCP_ROUND == 0) probe(path, Carrier.TCP);
         if (check.round < RELAY_ROUND && !path.carrier.isRelay() || !context.isLiveMember(path.peer)) return;
         int asked = 0;
+        Address proven = lastRelay;
+        if (proven != null && !proven.equals(path.peer) && context.isLiveMember(proven)) probe(path, Carrier.via(proven));
         for (Address relay : context.host.sampleRelays(RELAYS_PER_ROUND + 1))
             if (!relay.equals(path.peer) && asked++ < RELAYS_PER_ROUND) probe(path, Carrier.via(relay));
     }
@@ -259,8 +263,13 @@ final class Paths {
     /** Handles an ack. Returns false if it is for no path. */
     boolean onAck(PathAck ack, Carrier via) {
         Path path = byToken.get(ack.token());
-        if (path != null) onRoundTrip(path, via.anyStream(), ack.packetBytes());
-        return path != null;
+        if (path == null) return false;
+        if (ack.packetBytes() == PathAck.NO_UDP && !path.preferred.isTcp()) {
+            path.preferred = Carrier.TCP;
+            path.preferredFailures = 0;
+        }
+        onRoundTrip(path, via.anyStream(), ack.packetBytes());
+        return true;
     }
 
     /** Notes that a member has answered over UDP. */
@@ -275,8 +284,10 @@ final class Paths {
         boolean changes = !via.equals(path.carrier);
         boolean needsOther = check != null && check.isEscalated && check.ackedBytes == 0;
         if (changes && !via.isBetterThan(path.carrier) && !needsOther) return;
+        if (via.isUdp()) path.preferred = preferred;
         if (via.isUdp()) tcpOnlyPeers = 0;
-        else if (path.carrier.isUdp() && via.isTcp()) tcpOnlyPeers++;
+        else if (path.carrier.isUdp() && via.isTcp() && path.preferred.isUdp()) tcpOnlyPeers++;
+        if (via.isRelay()) lastRelay = via.relay();
         if (changes) switchTo(path, via);
         path.confirmedNanos = context.nowNanos;
         path.confirmedBytes = MIN_PACKET_BYTES;
@@ -300,7 +311,7 @@ final class Paths {
     }
 
     private void switchTo(Path path, Carrier carrier) {
-        if (carrier.equals(preferred)) path.preferredFailures = 0;
+        if (carrier.equals(path.preferred)) path.preferredFailures = 0;
         else if (path.carrier.isBetterThan(carrier)) restartRetests(path);
         path.carrier = carrier;
         path.confirmedNanos = Path.NEVER;
@@ -347,16 +358,16 @@ final class Paths {
         timers.cancel(new Timer(path, true));
         // A failure counts only if the peer answered meanwhile. Otherwise it may have been down or partitioned.
         if (path.retests > 0 && path.confirmedNanos >= path.retestedNanos) {
-            if (!path.carrier.equals(preferred)) path.preferredFailures++;
+            if (!path.carrier.equals(path.preferred)) path.preferredFailures++;
             if (path.tcpFailedNanos >= path.retestedNanos) path.tcpFailures++;
             reporter.update(path);
         }
         path.retestedNanos = context.nowNanos;
         path.nextRetestNanos = context.nowNanos + context.backoffNanos(Math.min(++path.retests, MAX_RETEST_DOUBLINGS));
-        if (!path.carrier.equals(preferred)) probe(path, preferred);
+        if (!path.carrier.equals(path.preferred)) probe(path, path.preferred);
         if (!context.isLiveMember(path.peer)) return;
         if (path.hasTcpFailed() && !path.isProbingTcp) probeTcp(path);
-        else if (path.carrier.isRelay() && !path.hasTcpFailed() && preferred.isUdp()) probe(path, Carrier.TCP);
+        else if (path.carrier.isRelay() && !path.hasTcpFailed() && path.preferred.isUdp()) probe(path, Carrier.TCP);
         if (context.nowNanos >= path.nextCheckNanos) verify(path.peer);
     }
 
@@ -377,6 +388,7 @@ final class Paths {
         Path path = paths.get(peer);
         if (path == null) return;
         path.resetFailures();
+        path.preferred = preferred; // a new process may have UDP
         timers.cancel(new Timer(path, true));
         if (path.carrier.isRelay()) switchTo(path, preferred);
         reporter.update(path);
@@ -413,7 +425,7 @@ final class Paths {
         for (Path path : List.copyOf(paths.values())) {
             long idleNanos = path.failedSearches > 0 ? SEARCH_INTERVAL_NANOS : SWEEP_INTERVAL_NANOS;
             boolean isUnused = context.nowNanos - path.usedNanos >= idleNanos && path.check == null;
-            if (isUnused && !isWorse(path) || context.host.memberAt(path.peer) == null) remove(path.peer);
+            if (isUnused && path.carrier.equals(preferred) && !path.hasTcpFailed() || context.host.memberAt(path.peer) == null) remove(path.peer);
         }
         sweepNanos = paths.isEmpty() ? Long.MAX_VALUE : context.nowNanos + SWEEP_INTERVAL_NANOS;
     }

@@ -163,7 +163,8 @@ public final class Transport {
         switch (message) {
             case PathProbe probe -> {
                 paths.onProbe(from.sender(), arrival.carrier());
-                writer.add(from.replyTo(), MESSAGE_TYPE, new PathAck(probe.token(), probe.packetBytes()), false);
+                int packetBytes = context.usesUdp() ? probe.packetBytes() : PathAck.NO_UDP;
+                writer.add(from.replyTo(), MESSAGE_TYPE, new PathAck(probe.token(), packetBytes), false);
             }
             case PathAck ack -> {
                 if (!paths.onAck(ack, arrival.carrier())) diagnoses.onAck(ack, arrival.carrier());

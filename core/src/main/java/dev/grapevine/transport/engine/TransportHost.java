@@ -42,6 +42,11 @@ public interface TransportHost {
         return 0;
     }
 
+    /** Returns false if a peer that {@link #memberAt} does not know may still be a member, whose path needs checks. */
+    default boolean knowsAllMembers() {
+        return true;
+    }
+
     /** Returns the addresses of up to {@code count} random live members. */
     default List<Address> sampleRelays(int count) {
         return List.of();

@@ -34,7 +34,10 @@ sealed interface TransportMessage extends Encodable {
     }
 
     /** Echoes a {@link PathProbe}. */
-    record PathAck(int token, int packetBytes) implements TransportMessage {}
+    record PathAck(int token, int packetBytes) implements TransportMessage {
+        /** The packet size in the acks of a node that has no UDP socket, so that its peers stop trying. */
+        static final int NO_UDP = 0;
+    }
 
     /** How many bytes of this TCP connection the sender has read. */
     record StreamAck(long bytes) implements TransportMessage {}
