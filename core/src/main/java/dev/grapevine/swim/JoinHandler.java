@@ -136,7 +136,7 @@ final class JoinHandler {
      * not received the previous group yet cannot forward the next. So the time between groups backs off exponentially.
      */
     private void awaitMoreJoiners() {
-        long quietNanos = context.settings.gossipIntervalNanos() / 4;
+        long quietNanos = context.health.backOff(context.settings.gossipIntervalNanos() / 4);
         long latestNanos = lastAdmittedNanos + (quietNanos << groupBackoffShift);
         context.timers.set(
                 new Timer.AnnounceDue(Kind.JOINED),
