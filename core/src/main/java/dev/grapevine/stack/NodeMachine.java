@@ -454,7 +454,10 @@ public final class NodeMachine implements Machine {
                     && member.status() == Status.FAILED
                     && member.address().equals(to.address());
             transport.send(
-                    to.address(), message.type(), message, asksToReturn || isForStranger ? Delivery.BEST_EFFORT : Delivery.DIRECT);
+                    to.address(),
+                    message.type(),
+                    message,
+                    asksToReturn || isForStranger ? Delivery.BEST_EFFORT : Delivery.DIRECT);
         }
     }
 

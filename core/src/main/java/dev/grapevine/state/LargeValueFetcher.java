@@ -294,6 +294,7 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
 
     private void send(Address to, TransferMessage message) {
         boolean isChunk = message instanceof TransferMessage.Chunk;
-        replica.send(to, new Transfer(message), isChunk, isChunk && replica.catchUp.lacksOldValue(to, message.id()));
+        boolean needsOrder = isChunk || message instanceof TransferMessage.Hashes; // a chunk without hashes is dropped
+        replica.send(to, new Transfer(message), needsOrder, isChunk && replica.catchUp.lacksOldValue(to, message.id()));
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks this node's own health, from the results of its probes and from what others claim about it: Lifeguard's local
@@ -25,6 +26,7 @@ final class LocalHealth {
     private final int maxScore;
     private int score;
     private long lastReceivedNanos; // when the last packet from another node arrived; 0 for none
+    private @Nullable Address lastSender;
     private int failedProbes; // since the last ack
     private boolean isolated;
     private long connectedSinceNanos;
@@ -47,11 +49,18 @@ final class LocalHealth {
     boolean onPacket(Address from) {
         long silentNanos = context.nowNanos - lastReceivedNanos;
         lastReceivedNanos = context.nowNanos;
+        lastSender = from;
         if (!isolated) return false;
         isolated = false;
         connectedSinceNanos = context.nowNanos;
         context.publish(new MembershipEvent.Rejoined(from, silentNanos));
         return true;
+    }
+
+    /** Returns where the last packet came from; null before the first. */
+    @Nullable
+    Address lastSender() {
+        return lastSender;
     }
 
     void onProbeAcked(boolean routine, boolean direct) {

@@ -106,6 +106,10 @@ final class PartialView implements ViewStrategy {
     @Override
     public void contactSeed(Address seed, boolean udpFailed) {
         join(seed);
+        if (!udpFailed) return;
+        Message join = new Message.Join(context.self.member, seed, seeds.expectedNameTag(seed));
+        context.effects.add(
+                new Membership.Effect.SendByStream(seed, -1, join, 2 * context.settings.maxProbeTimeoutNanos()));
     }
 
     @Override

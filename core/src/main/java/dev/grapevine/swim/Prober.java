@@ -279,7 +279,13 @@ final class Prober {
     @Nullable
     Member provenRelay() {
         Member relay = provenRelay == null ? null : context.table.member(provenRelay);
-        return relay != null && relay.status() == Status.ALIVE ? relay : null;
+        Address sender = context.health.lastSender();
+        // While relays do not even nack, a member that reaches this node is a better guess than a random one.
+        if (relay == null && sender != null && context.health.score() > 0)
+            relay = context.table.addresses.memberAt(sender);
+        return relay != null && relay.status() == Status.ALIVE && !relay.name().equals(context.selfName())
+                ? relay
+                : null;
     }
 
     private void probeOverTcp(Probe probe, long timeoutNanos) {

@@ -102,6 +102,66 @@ class NetworksTest {
         }
     }
 
+    @Test
+    void aMemberWithoutAUdpSocketIsNoFault() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
+            cluster.settings(i -> node(i).transport(i == 0 ? TransportMode.TCP : TransportMode.AUTO));
+            cluster.awaitJoined();
+            cluster.always(
+                    "all are healthy",
+                    Duration.ofMinutes(2),
+                    () -> cluster.nodes().stream()
+                            .noneMatch(node -> node.health().has(NodeHealth.Kind.UDP_BLOCKED)));
+        }
+    }
+
+    @Test
+    void aLargeValueSpreadsOverTcpAsFastAsWithUdp() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(30, SEED)) {
+            cluster.settings(i -> node(i).transport(TransportMode.TCP));
+            cluster.awaitJoined();
+            cluster.runFor(Duration.ofSeconds(20));
+            cluster.node(0).state().lwwMap("m").put("k", new byte[300_000]);
+            // The writer alone would need 8 s within its bandwidth limit.
+            cluster.eventually(
+                    "all have it",
+                    Duration.ofSeconds(4),
+                    () -> cluster.nodes().stream()
+                            .allMatch(node -> node.state().lwwMap("m").get("k").isPresent()));
+        }
+    }
+
+    @Test
+    void anOverlayOfPartialViewsFormsWithoutUdp() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(12, SEED)) {
+            cluster.dropUdp();
+            cluster.settings(i -> node(i).partialView());
+            int[] received = {0};
+            cluster.deploy(node -> node.topic("t").subscribe(message -> received[0]++));
+            cluster.runFor(Duration.ofSeconds(10));
+            cluster.node(5).topic("t").publish("m");
+            cluster.eventually("all have it", Duration.ofSeconds(10), () -> received[0] == cluster.size());
+        }
+    }
+
+    @Test
+    void membersThatReachOnlyOneOtherStayAliveThroughIt() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(10, SEED)) {
+            cluster.awaitJoined();
+            for (int i = 1; i < 10; i++) for (int j = 1; j < i; j++) cluster.disconnect(i, j);
+            cluster.runFor(Duration.ofSeconds(30));
+            cluster.always(
+                    "nobody is declared failed",
+                    Duration.ofMinutes(2),
+                    () -> cluster.nodes().stream().allMatch(node -> node.liveMembers() == 10));
+            cluster.node(1).rpc().onRequest("echo", request -> request.respond("here"));
+            cluster.node(9)
+                    .rpc()
+                    .request(cluster.node(1).name(), "echo", new byte[20_000])
+                    .join();
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void ipv6AloneSuffices(TransportMode transport) {

@@ -216,7 +216,8 @@ final class Paths {
         if (check.round < RELAY_ROUND && !path.carrier.isRelay() || !context.isLiveMember(path.peer)) return;
         int asked = 0;
         Address proven = lastRelay;
-        if (proven != null && !proven.equals(path.peer) && context.isLiveMember(proven)) probe(path, Carrier.via(proven));
+        if (proven != null && !proven.equals(path.peer) && context.isLiveMember(proven))
+            probe(path, Carrier.via(proven));
         for (Address relay : context.host.sampleRelays(RELAYS_PER_ROUND + 1))
             if (!relay.equals(path.peer) && asked++ < RELAYS_PER_ROUND) probe(path, Carrier.via(relay));
     }
@@ -425,7 +426,8 @@ final class Paths {
         for (Path path : List.copyOf(paths.values())) {
             long idleNanos = path.failedSearches > 0 ? SEARCH_INTERVAL_NANOS : SWEEP_INTERVAL_NANOS;
             boolean isUnused = context.nowNanos - path.usedNanos >= idleNanos && path.check == null;
-            if (isUnused && path.carrier.equals(preferred) && !path.hasTcpFailed() || context.host.memberAt(path.peer) == null) remove(path.peer);
+            if (isUnused && path.carrier.equals(preferred) && !path.hasTcpFailed()
+                    || context.host.memberAt(path.peer) == null) remove(path.peer);
         }
         sweepNanos = paths.isEmpty() ? Long.MAX_VALUE : context.nowNanos + SWEEP_INTERVAL_NANOS;
     }
