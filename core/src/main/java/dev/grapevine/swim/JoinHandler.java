@@ -48,7 +48,7 @@ final class JoinHandler {
         memberList.self.onJoinedThrough(join.to(), from);
         int row = context.table.row(joiner.name());
         if (row < 0 || context.table.member(row).isPlausibleSuccessor(joiner.generation(), joiner.incarnation())) {
-            if (row < 0 || context.table.member(row).address().equals(joiner.address())) {
+            if (row < 0 || isAtAddressOf(context.table.member(row), joiner)) {
                 if (row != context.self.row) admit(joiner, from);
             } else if (row == context.self.row) {
                 memberList.self.challenge(joiner, from);
@@ -81,6 +81,13 @@ final class JoinHandler {
         if (!source.equals(peer.address())) context.send(from, new Message.ObservedAddress(source));
     }
 
+    /** A dual-stack process may have swapped its two addresses since it sent a join. */
+    private static boolean isAtAddressOf(Member existing, Member joiner) {
+        return existing.generation() == joiner.generation()
+                ? existing.hasAddress(joiner.address())
+                : existing.address().equals(joiner.address());
+    }
+
     /**
      * Returns whether {@code joiner} can be the process that is already known. Only that process increments its own
      * incarnation.
@@ -100,7 +107,7 @@ final class JoinHandler {
         int row = context.table.row(joiner.name());
         Member existing = memberList.latest(joiner);
         boolean needsNewGeneration = existing.generation() >= joiner.generation() && !isSameProcess(existing, joiner);
-        if (needsNewGeneration && existing.address().equals(joiner.address())) {
+        if (needsNewGeneration && isAtAddressOf(existing, joiner)) {
             // A new process whose clock is behind, or a delayed join that the known one sent before it took its current
             // generation or incarnation. Only the process knows which: a new one takes the next generation and retries.
             context.send(from, new Message.MemberRecord(existing));

@@ -37,6 +37,12 @@ class GuaranteesTest {
         assertThat(Outcome.of(312368481887L, false).violations()).isEmpty();
     }
 
+    /** In this seed a join arrived after its dual-stack sender had swapped its addresses, and looked like a new process. */
+    @Test
+    void aDelayedJoinFromTheOtherFamilyKeepsTheGeneration() {
+        assertThat(Outcome.of(43, false).violations()).isEmpty();
+    }
+
     @Test
     void aSeedAlwaysGivesTheSameHistory() {
         assertThat(history(3)).isEqualTo(history(3));
