@@ -152,8 +152,8 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
-     * Restarts all nodes with their seeds given as host names instead of addresses. Like a pod's, such a name stops
-     * resolving when its address is {@linkplain #reuseAddress reused}, until its node starts again.
+     * Restarts all nodes with their seeds given as host names instead of addresses. Like a pod's, such a name resolves
+     * only while its node runs.
      */
     public void seedsByName() {
         seedsByName = true;
@@ -181,12 +181,14 @@ public final class SimulatedCluster implements AutoCloseable {
             left--;
         }
         simulation.network().setDnsRecord(hostName(index), hosts.get(index).addresses());
-        return hosts.get(index)
+        Grapevine started = hosts.get(index)
                 .start(() -> builder.start(node -> {
                     if (index < nodes.size()) nodes.set(index, node);
                     else nodes.add(node);
                     for (Deployment<?> deployment : deployments) deployment.start(node);
                 }));
+        hosts.get(index).onExit(() -> simulation.network().setDnsRecord(hostName(index), List.of()));
+        return started;
     }
 
     private String hostName(int index) {
@@ -408,7 +410,6 @@ public final class SimulatedCluster implements AutoCloseable {
         Host dead = host(index);
         List<Address> addresses = dead.addresses();
         simulation.move(dead, network.spareAddresses(IpStack.of(dead)));
-        simulation.network().setDnsRecord(hostName(index), List.of());
         int successor = other.addHost();
         simulation.move(other.hosts.get(successor).host(), addresses);
         return other.boot(successor);

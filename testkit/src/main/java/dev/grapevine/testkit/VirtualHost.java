@@ -48,6 +48,12 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
         return driver;
     }
 
+    /** Runs an action when the current process has ended. */
+    @SuppressWarnings("FutureReturnValueIgnored") // the action does not throw
+    void onExit(Runnable action) {
+        if (driver != null) driver.closed().thenRun(action);
+    }
+
     @Override
     public Binding bind(String name, Address bind, TransportMode mode) {
         return this;
