@@ -68,6 +68,7 @@ public final class NodeMachine implements Machine {
     private static final long SNAPSHOT_NANOS_PER_MEMBER =
             500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
     private static final long MIN_ACK_TIMEOUT_NANOS = 200_000_000L;
+    private static final long MAX_ACK_TIMEOUT_NANOS = 500_000_000L; // a relay must be found within a request's timeout
     private static final int MAX_RETAINED_EFFECTS = 256;
 
     private final NodeSettings settings;
@@ -120,7 +121,10 @@ public final class NodeMachine implements Machine {
                         settings.keys(),
                         settings.secret(),
                         settings.transport(),
-                        Math.max(MIN_ACK_TIMEOUT_NANOS, settings.membership().maxProbeTimeoutNanos() / 2),
+                        Math.clamp(
+                                settings.membership().maxProbeTimeoutNanos() / 2,
+                                MIN_ACK_TIMEOUT_NANOS,
+                                MAX_ACK_TIMEOUT_NANOS),
                         settings.protocols().bufferBytes(),
                         settings.protocols().historyNanos() / 2),
                 self,

@@ -180,7 +180,8 @@ public final class Envelope {
         packet.put(start, (byte) (ring == null ? first : first | ENCRYPTED_FLAG))
                 .putShort(start + 1, clusterTag);
         int receiverTag = binding == Binding.MEMBER ? (int) boundTo : 0;
-        if (ring == null) packet.putInt(start + CHECKSUM_OFFSET, checksum(packet, start, packet.position()) ^ receiverTag);
+        if (ring == null)
+            packet.putInt(start + CHECKSUM_OFFSET, checksum(packet, start, packet.position()) ^ receiverTag);
         else encrypt(packet, start, ring.keyFor(keyId), boundTo);
     }
 
@@ -369,7 +370,8 @@ public final class Envelope {
     public byte[] hello(long value) {
         List<Integer> ids = keyIds();
         ByteBuffer hello = ByteBuffer.allocate(HELLO_HEADER_BYTES + 8 + ids.size());
-        hello.put((byte) (VERSION | (keys == null ? 0 : ENCRYPTED_FLAG) | Binding.STREAM.ordinal())).putShort(clusterTag);
+        hello.put((byte) (VERSION | (keys == null ? 0 : ENCRYPTED_FLAG) | Binding.STREAM.ordinal()))
+                .putShort(clusterTag);
         hello.putLong(value);
         for (int id : ids) hello.put((byte) id);
         return hello.array();

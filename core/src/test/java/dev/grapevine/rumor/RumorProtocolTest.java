@@ -1,6 +1,5 @@
 package dev.grapevine.rumor;
 
-import dev.grapevine.wire.Encodable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
@@ -16,6 +15,7 @@ import dev.grapevine.rumor.RumorMessage.Payloads;
 import dev.grapevine.rumor.RumorMessage.Range;
 import dev.grapevine.rumor.RumorMessage.Request;
 import dev.grapevine.rumor.RumorMessage.SourceRanges;
+import dev.grapevine.wire.Encodable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -132,7 +132,9 @@ class RumorProtocolTest {
         assertThat(receive(peerC, new Request(ranges(1, 1))))
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        Effect.Send.class, send -> assertThat(((Encodable) send.message()).sizeBytes()).isGreaterThan(5_000));
+                        Effect.Send.class,
+                        send -> assertThat(((Encodable) send.message()).sizeBytes())
+                                .isGreaterThan(5_000));
         assertThat(threeNodes
                         .net
                         .submit(0, new PublishRumor(new byte[(1 << 20) + 1]))

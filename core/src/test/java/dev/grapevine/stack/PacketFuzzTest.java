@@ -1,6 +1,5 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.transport.engine.FrameDecoder;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
@@ -8,6 +7,7 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.transport.engine.FrameDecoder;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;

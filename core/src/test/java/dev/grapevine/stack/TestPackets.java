@@ -1,12 +1,12 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.membership.Member;
-import dev.grapevine.wire.Envelope;
-import dev.grapevine.wire.Hash;
-import java.nio.ByteBuffer;
 import dev.grapevine.swim.Message;
 import dev.grapevine.transport.engine.StreamSession;
 import dev.grapevine.transport.engine.TypedMessage;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Hash;
+import java.nio.ByteBuffer;
 
 /** Parts of packets, for tests that play a peer. */
 final class TestPackets {

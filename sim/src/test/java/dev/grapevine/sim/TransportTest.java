@@ -305,6 +305,19 @@ class TransportTest {
     }
 
     @Test
+    void pausedPeersDoNotKeepOthersFromGettingAConnection() {
+        start(50, TransportSettings.DEFAULT);
+        for (int to = 1; to <= 48; to++) {
+            simulation.pause(host(to));
+            send(to, 3_000, RELIABLE);
+        }
+        run(1_000);
+        send(49, 3_000, RELIABLE);
+        run(500);
+        assertThat(node(49).received).containsExactly(48);
+    }
+
+    @Test
     void bothPeersShareOneConnectionEvenThroughSidecars() {
         start(2, TransportSettings.DEFAULT.withMode(TransportMode.TCP));
         for (Host host : simulation.hosts()) simulation.addSidecar(host);

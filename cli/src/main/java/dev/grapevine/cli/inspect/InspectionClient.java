@@ -1,9 +1,9 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.core.Effects;
-import dev.grapevine.transport.engine.FrameDecoder;
 import dev.grapevine.stack.Inspection;
 import dev.grapevine.stack.InspectionReport;
+import dev.grapevine.transport.engine.FrameDecoder;
 import dev.grapevine.transport.engine.StreamSession;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.EncryptionKeys;

@@ -2,9 +2,9 @@ package dev.grapevine.cli.replay;
 
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.transport.PathChanged;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.sim.scenario.EventText;
+import dev.grapevine.transport.PathChanged;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

@@ -100,7 +100,9 @@ final class ChannelSender {
     }
 
     private long timeoutNanos() {
-        return Math.min(Math.max(3 * rttNanos, minTimeoutNanos) << Math.min(timeouts, 8), Math.max(maxTimeoutNanos, 2 * rttNanos));
+        return Math.min(
+                Math.max(3 * rttNanos, minTimeoutNanos) << Math.min(timeouts, 8),
+                Math.max(maxTimeoutNanos, 2 * rttNanos));
     }
 
     private void fillWindow(long nowNanos) {

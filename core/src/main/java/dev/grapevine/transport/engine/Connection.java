@@ -80,6 +80,11 @@ final class Connection implements Stream.Handler {
         return isReady() && ackedEnd >= dataEnd;
     }
 
+    /** Returns whether it has been waiting for the peer in vain for half the stall timeout. */
+    boolean isStuck() {
+        return stallDueNanos != NEVER && context.nowNanos - progressNanos >= STALL_TIMEOUTS / 2 * context.timeoutNanos;
+    }
+
     /** Returns whether the peer has opened it and may be about to close it. */
     boolean mayBeClosedByPeer() {
         return stream != null && stream.isAccepted() && isIdle() && context.nowNanos - activeNanos > IDLE_NANOS / 2;

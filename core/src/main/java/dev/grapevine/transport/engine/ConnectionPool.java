@@ -81,11 +81,19 @@ final class ConnectionPool {
 
     /** Opens the waiting connections for which there is room. */
     void openWaiting() {
-        while (!waiting.isEmpty() && (opened.size() < MAX_OPENED || closeIdlest(opened))) {
+        while (!waiting.isEmpty() && (opened.size() < MAX_OPENED || closeIdlest(opened) || closeStuck())) {
             Map.Entry<Address, Connection> next = waiting.pollFirstEntry();
             opened.add(next.getValue());
             next.getValue().open(next.getKey());
         }
+    }
+
+    // Paused peers must not keep others from getting a connection.
+    private boolean closeStuck() {
+        Connection stuck =
+                opened.stream().filter(Connection::isStuck).findFirst().orElse(null);
+        if (stuck != null) stuck.close();
+        return stuck != null;
     }
 
     private static boolean closeIdlest(Set<Connection> connections) {

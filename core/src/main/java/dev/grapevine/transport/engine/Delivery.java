@@ -1,6 +1,5 @@
 package dev.grapevine.transport.engine;
 
-
 /** The service that a message needs. The transport decides how it travels. */
 public enum Delivery {
     /**

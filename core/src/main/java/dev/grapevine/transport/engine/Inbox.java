@@ -142,6 +142,7 @@ final class Inbox {
         for (int i = 0; i < messages.size(); i++)
             if (messages.get(i).message() instanceof TransportMessage message) transport.accept(message, arrival);
         for (int i = 0; i < messages.size(); i++)
-            if (messages.get(i).type() != TransportMessage.TYPE) context.host.onMessage(messages.get(i), arrival.source);
+            if (messages.get(i).type() != TransportMessage.TYPE)
+                context.host.onMessage(messages.get(i), arrival.source);
     }
 }

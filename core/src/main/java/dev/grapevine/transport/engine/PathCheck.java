@@ -10,7 +10,9 @@ final class PathCheck {
     private static final int MAX_RETAINED_BYTES = 32 << 10; // the protocols repair the rest
 
     /** The UDP payloads of common paths: Ethernet, PPPoE, VXLAN, WireGuard, IPsec, and the minimums (RFC 8899, 5.3.2). */
-    private static final int[] COMMON_PACKET_BYTES = {996, 1_200, 1_232, 1_252, 1_322, 1_352, 1_372, 1_392, 1_422, 1_452, 1_472, 8_922};
+    private static final int[] COMMON_PACKET_BYTES = {
+        996, 1_200, 1_232, 1_252, 1_322, 1_352, 1_372, 1_392, 1_422, 1_452, 1_472, 8_922
+    };
 
     private final List<byte[]> retained = new ArrayList<>();
     private int retainedBytes;

@@ -341,7 +341,7 @@ final class Paths {
      */
     boolean givesUpConnection(Address peer, long stalledSinceNanos) {
         Path path = open(peer);
-        if (path == null || path.carrier.isTcp()) return true;
+        if (path == null || path.carrier.isTcp() || !context.isLiveMember(peer)) return true;
         if (path.confirmedNanos > stalledSinceNanos + 2 * context.timeoutNanos)
             return context.nowNanos - path.confirmedNanos >= context.timeoutNanos;
         if (context.nowNanos >= path.nextCheckNanos) verify(peer);

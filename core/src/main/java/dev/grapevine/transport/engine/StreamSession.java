@@ -3,12 +3,12 @@ package dev.grapevine.transport.engine;
 import dev.grapevine.core.Effects;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Envelope.Binding;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import dev.grapevine.wire.Envelope.Binding;
 
 /**
  * Encrypts the packets of one TCP connection and binds each to its position in it, so that a recorded packet cannot be

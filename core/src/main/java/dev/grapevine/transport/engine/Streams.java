@@ -77,7 +77,7 @@ final class Streams {
         stream.frames.setMaxBytes(MAX_UNAUTHENTICATED_PACKET);
         streams.put(id, stream);
         unauthenticated.add(id);
-        deadlines.set(id, context.nowNanos + Math.max(AUTHENTICATION_TIMEOUT_NANOS, 4 * context.timeoutNanos));
+        deadlines.set(id, context.nowNanos + AUTHENTICATION_TIMEOUT_NANOS);
         if (unauthenticated.size() > MAX_UNAUTHENTICATED)
             finish(unauthenticated.iterator().next());
     }
