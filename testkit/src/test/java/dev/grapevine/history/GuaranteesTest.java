@@ -43,6 +43,12 @@ class GuaranteesTest {
         assertThat(Outcome.of(43, false).violations()).isEmpty();
     }
 
+    /** In this seed a newcomer without UDP changed its address, and its connections went on naming the old one. */
+    @Test
+    void connectionsDoNotOutliveAnAddress() {
+        assertThat(Outcome.of(176, false).violations()).isEmpty();
+    }
+
     @Test
     void aSeedAlwaysGivesTheSameHistory() {
         assertThat(history(3)).isEqualTo(history(3));

@@ -3,6 +3,7 @@ package dev.grapevine.transport.engine;
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.Encodable;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -117,6 +118,23 @@ final class ConnectionPool {
         // One that is delivering right now is the new process's.
         if (connection != null && connection.isReady() && connection.activeNanos() < context.nowNanos)
             connection.close();
+    }
+
+    /** Closes the connections on which this node has named its address, because that has changed. */
+    void closeReady() {
+        for (Connection connection : readyConnections()) connection.close();
+    }
+
+    /** Closes the connections on which messages would seem to come from a peer's former address. */
+    void closeReady(Address former) {
+        for (Connection connection : readyConnections()) if (former.equals(connection.peer())) connection.close();
+    }
+
+    private List<Connection> readyConnections() {
+        List<Connection> ready = new ArrayList<>(opened);
+        ready.addAll(accepted);
+        ready.removeIf(connection -> !connection.isReady() || connection.peer() == null);
+        return ready;
     }
 
     /** Uses new connections from now on, because each keeps the key that it started with. The old ones idle out. */

@@ -99,7 +99,9 @@ public final class Transport {
     public void begin(long nowNanos, Effects effects, Member self, int members) {
         context.nowNanos = nowNanos;
         context.effects = effects;
+        boolean hasMoved = !self.address().equals(context.self.address());
         context.self = self;
+        if (hasMoved) pool.closeReady();
         inbox.begin();
         carriers.begin(members);
     }
@@ -340,6 +342,9 @@ public final class Transport {
             if (holder == null || !holder.address().equals(before.address())) paths.remove(before.address());
         }
         Address address = member.address();
+        if (before != null
+                && before.generation() == member.generation()
+                && !before.address().equals(address)) pool.closeReady(before.address());
         boolean isSameProcess = before != null && before.generation() == member.generation();
         if (isSameProcess && before != null && before.isLive() == member.isLive()) return;
         if (before != null && !member.equals(context.host.memberAt(address))) return; // another has its address now
