@@ -13,11 +13,13 @@ final class Exchange implements Stream.Handler {
     private final Inbox inbox;
     private final int id;
     private final TypedMessage request;
+    private final Runnable onReply;
     private long activeNanos;
     private boolean hasReply;
 
     /** @param id passed to the host; if it is negative, the host is told nothing and more replies may follow */
-    Exchange(TransportContext context, Streams streams, Inbox inbox, int id, TypedMessage request) {
+    Exchange(TransportContext context, Streams streams, Inbox inbox, int id, TypedMessage request, Runnable onReply) {
+        this.onReply = onReply;
         this.context = context;
         this.streams = streams;
         this.inbox = inbox;
@@ -44,6 +46,7 @@ final class Exchange implements Stream.Handler {
 
     @Override
     public boolean onPacket(Stream stream, ByteBuffer body) {
+        if (!hasReply) onReply.run(); // first, since the reply may cause messages
         if (!inbox.onExchange(body, stream)) return false;
         hasReply = true;
         return true;

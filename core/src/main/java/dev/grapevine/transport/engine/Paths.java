@@ -54,6 +54,7 @@ final class Paths {
     private final Timers<Timer> timers = new Timers<>();
     private long sweepNanos = Long.MAX_VALUE;
     private @Nullable Address lastRelay; // few members may bridge a gap, and one that did is likely to do so again
+    private boolean hasUdpWorked;
     private int escalated;
     private long nextEscalationNanos; // applies only during congestion
     private int tcpOnlyPeers; // found since UDP last worked to anybody
@@ -273,9 +274,19 @@ final class Paths {
         return true;
     }
 
+    /** Notes that a seed has answered over TCP. If UDP has never worked, that of the other members may not either. */
+    void onJoinedOverTcp() {
+        if (!hasUdpWorked && preferred.isUdp()) tcpOnlyPeers = PEERS_BEFORE_ASSUMING_TCP;
+    }
+
+    private void onUdpWorks() {
+        hasUdpWorked = true;
+        tcpOnlyPeers = 0;
+    }
+
     /** Notes that a member has answered over UDP. */
     void onUdpRoundTrip(Address peer) {
-        tcpOnlyPeers = 0;
+        onUdpWorks();
         Path path = paths.get(peer);
         if (path != null && !path.carrier.isUdp()) onRoundTrip(path, Carrier.UDP, MIN_PACKET_BYTES);
     }
@@ -286,7 +297,7 @@ final class Paths {
         boolean needsOther = check != null && check.isEscalated && check.ackedBytes == 0;
         if (changes && !via.isBetterThan(path.carrier) && !needsOther) return;
         if (via.isUdp()) path.preferred = preferred;
-        if (via.isUdp()) tcpOnlyPeers = 0;
+        if (via.isUdp()) onUdpWorks();
         else if (path.carrier.isUdp() && via.isTcp() && path.preferred.isUdp()) tcpOnlyPeers++;
         if (via.isRelay()) lastRelay = via.relay();
         if (changes) switchTo(path, via);

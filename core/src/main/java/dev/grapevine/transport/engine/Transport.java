@@ -238,7 +238,7 @@ public final class Transport {
      */
     public void sendToAnyProcess(Address to, TypedMessage request, boolean overTcp) {
         if (overTcp || !context.usesUdp()) {
-            new Exchange(context, streams, inbox, -1, request)
+            new Exchange(context, streams, inbox, -1, request, paths::onJoinedOverTcp)
                     .open(to, 0, Connection.CONNECT_TIMEOUTS * context.timeoutNanos);
         } else {
             writer.flush();
@@ -253,7 +253,7 @@ public final class Transport {
      * @param id {@code >= 0}; for {@link TransportHost#onExchangeAccepted} and {@link TransportHost#onExchangeFailed}
      */
     public void exchange(Address to, int id, TypedMessage request, long connectTimeoutNanos) {
-        new Exchange(context, streams, inbox, id, request).open(to, context.host.receiverTag(to), connectTimeoutNanos);
+        new Exchange(context, streams, inbox, id, request, () -> {}).open(to, context.host.receiverTag(to), connectTimeoutNanos);
     }
 
     /** Replies on a {@link Source#exchange}, if it is still open. */
