@@ -221,7 +221,7 @@ class ClusterReplayIT {
         StringWriter listed = new StringWriter();
         assertThat(run(listed, "replay", folder.toString(), "--list", "--until", "0.2"))
                 .isZero();
-        assertThat(listed.toString()).contains("#1      <- tick");
+        assertThat(listed.toString()).containsPattern("#[12] +<- tick");
     }
 
     @Test

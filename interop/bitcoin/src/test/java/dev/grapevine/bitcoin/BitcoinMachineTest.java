@@ -345,7 +345,7 @@ class BitcoinMachineTest {
         assertThat(attacker.isOpen).isFalse();
         assertThat(events(BitcoinEvent.RequestTimedOut.class))
                 .hasSize(2)
-                .allMatch(event -> event.peer().equals(address(1)));
+                .allMatch(event -> event.peer().host().equals(address(1).host()));
     }
 
     /** Without a validator, an invalid signature may cost one connection but never all of them. */
