@@ -13,6 +13,7 @@ import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.swim.Message;
 import dev.grapevine.swim.Message.Update;
 import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Wire;
@@ -85,9 +86,13 @@ public class CodecBenchmark {
                         .create(1));
     }
 
+    private static TypedMessage typed(Message message) {
+        return new TypedMessage(message.type(), message);
+    }
+
     private static ByteBuffer encoded(Message message) {
-        ByteBuffer bytes = ByteBuffer.allocate(TypedMessage.of(message).sizeBytes());
-        TypedMessage.of(message).put(bytes);
+        ByteBuffer bytes = ByteBuffer.allocate(typed(message).sizeBytes());
+        typed(message).encode(bytes);
         return bytes.flip();
     }
 
@@ -100,20 +105,20 @@ public class CodecBenchmark {
         Message toNode = new Message.Ping(300, member(0).identityTag(), 1);
         ByteBuffer packet = ByteBuffer.allocate(PACKET_BYTES);
         plaintext.beginPacket(packet);
-        TypedMessage.of(toNode).put(packet);
+        typed(toNode).encode(packet);
         plaintext.finishPacket(packet, 0);
         pingPacket = ByteBuffer.wrap(Arrays.copyOf(packet.array(), packet.position()));
     }
 
     @Benchmark
     public ByteBuffer encodePing() {
-        TypedMessage.of(ping).put(outgoing.clear());
+        typed(ping).encode(outgoing.clear());
         return outgoing;
     }
 
     @Benchmark
     public ByteBuffer encodeUpdate() {
-        TypedMessage.of(alive).put(outgoing.clear());
+        typed(alive).encode(outgoing.clear());
         return outgoing;
     }
 
@@ -152,8 +157,8 @@ public class CodecBenchmark {
         envelope.beginPacket(outgoing.clear());
         int end = PACKET_BYTES - (overheadBytes == Envelope.ENCRYPTED_OVERHEAD_BYTES ? Envelope.TAG_BYTES : 0);
         int packed = 0;
-        while (outgoing.position() + TypedMessage.of(updates[packed]).sizeBytes() <= end) {
-            TypedMessage.of(updates[packed]).put(outgoing);
+        while (outgoing.position() + typed(updates[packed]).sizeBytes() <= end) {
+            typed(updates[packed]).encode(outgoing);
             packed++;
         }
         envelope.finishPacket(outgoing, 0);

@@ -148,7 +148,8 @@ class RecordAndReplayIT {
         SegmentEditor.changeSeed(SegmentEditor.files(seed).getFirst());
         Replay replay = replay(seed);
         assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
-        assertThat(replay.divergence().input()).isLessThan(20);
+        // The seed decides when the first probe goes out, within one probe interval.
+        assertThat(replay.divergence().atNanos()).isLessThan(2_000_000_000L);
 
         Path setting = copyOfNode0("other-setting");
         SegmentEditor.changeName(
