@@ -134,7 +134,8 @@ public final class Membership {
         if (left) return;
         if (!started) start();
         // Overdue timers wait for the tick, which a driver delivers after the packets that it has buffered. One of
-        // those may be the ack that cancels a timeout, and a node that is behind should finish work before it starts more.
+        // those may be the ack that cancels a timeout, and a node that is behind should finish work before it starts
+        // more.
         boolean isBehind = context.timers.nextDeadlineNanos() < nowNanos;
         switch (input) {
             case Input.Received(Route from, Message message) -> {

@@ -253,7 +253,8 @@ public final class Transport {
      * @param id {@code >= 0}; for {@link TransportHost#onExchangeAccepted} and {@link TransportHost#onExchangeFailed}
      */
     public void exchange(Address to, int id, TypedMessage request, long connectTimeoutNanos) {
-        new Exchange(context, streams, inbox, id, request, () -> {}).open(to, context.host.receiverTag(to), connectTimeoutNanos);
+        new Exchange(context, streams, inbox, id, request, () -> {})
+                .open(to, context.host.receiverTag(to), connectTimeoutNanos);
     }
 
     /** Replies on a {@link Source#exchange}, if it is still open. */
