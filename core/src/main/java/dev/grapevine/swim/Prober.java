@@ -383,7 +383,7 @@ final class Prober {
 
     void onAck(Message.Ack ack, Route from, AntiEntropy antiEntropy) {
         Relay relay = relays.get(ack.sequence());
-        if (relay != null && relay.target().equals(from.address())) {
+        if (relay != null && isSameHost(relay.target(), from.address())) {
             relays.remove(ack.sequence());
             context.timers.cancel(new Timer.RelayNack(ack.sequence()));
             context.send(relay.requester(), new Message.Ack(relay.requesterSequence(), 0));
@@ -412,7 +412,8 @@ final class Prober {
             state.rttMicros = RttEstimator.smooth(state.rttMicros, context.nowNanos - probe.startedNanos);
             context.effects.add(new Membership.Effect.RttMeasured(state.member, context.nowNanos - probe.startedNanos));
         }
-        if (type == ProbeType.INDIRECT && !probe.tcpAccepted) provenRelay = probe.relays.get(from.address());
+        if (type == ProbeType.INDIRECT && !probe.tcpAccepted)
+            provenRelay = probe.relays.get(relayAt(probe, from.address()));
         if (!isDirect && probe.udpTimedOut)
             context.effects.add(new Membership.Effect.DirectProbeFailed(state.member.address()));
         probe.callback.accept(true);
@@ -425,14 +426,30 @@ final class Prober {
     private static @Nullable ProbeType ackType(Probe probe, Route from) {
         if (from.isStream()) return probe.tcpStarted ? ProbeType.TCP : null;
         if (from.address().equals(probe.target.address())) return from.isTcp() ? ProbeType.TCP : ProbeType.UDP;
-        return probe.relays.containsKey(from.address()) ? ProbeType.INDIRECT : null;
+        if (probe.relays.containsKey(from.address())) return ProbeType.INDIRECT;
+        if (isSameHost(from.address(), probe.target.address())) return from.isTcp() ? ProbeType.TCP : ProbeType.UDP;
+        return probe.relays.containsKey(relayAt(probe, from.address())) ? ProbeType.INDIRECT : null;
+    }
+
+    // A NAT may send a reply from another port than the one that was addressed. The sequence number identifies the
+    // probe.
+    private static boolean isSameHost(Address one, Address other) {
+        return one.withPort(other.port()).equals(other);
+    }
+
+    /** Returns the address of the relay that a reply is from; {@code source} itself if it is from none. */
+    private static Address relayAt(Probe probe, Address source) {
+        if (probe.relays.containsKey(source)) return source;
+        for (Address relay : probe.relays.keySet()) if (isSameHost(relay, source)) return relay;
+        return source;
     }
 
     void onNack(Message.Nack nack, Route from) {
         Probe probe = probes.get(nack.sequence());
-        String relay = probe == null ? null : probe.relays.get(from.address());
-        if (probe == null || relay == null) return;
-        if (!probe.nacked.add(from.address())) return;
+        if (probe == null) return;
+        Address address = relayAt(probe, from.address());
+        String relay = probe.relays.get(address);
+        if (relay == null || !probe.nacked.add(address)) return;
         observe(probe, ProbeType.INDIRECT, relay, ProbeResult.NACK);
         // Relays nack early on purpose. Until all have, an ack may still arrive through the others.
         failIfExhausted(probe);

@@ -31,6 +31,12 @@ class GuaranteesTest {
                 .isEmpty();
     }
 
+    /** In this seed a NAT sent the acks of probes from another port, and no TCP made up for it. */
+    @Test
+    void anAckFromATranslatedPortCounts() {
+        assertThat(Outcome.of(33_535_421_809L, false).violations()).isEmpty();
+    }
+
     /** This seed awaited a write while a pending large value held back the writer's visible version. */
     @Test
     void aWriteCanBeAwaitedBeforeEarlierOnesAreVisible() {
