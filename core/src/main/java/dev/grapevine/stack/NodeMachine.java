@@ -452,7 +452,7 @@ public final class NodeMachine implements Machine {
             if (message instanceof Message.Ping ping && ping.digest() != 0)
                 protocols.beforeProbe(to.address(), context);
             // Only neighbors are probed, so nothing else would find the way to another node of an overlay.
-            boolean isForStranger = message instanceof Message.Overlay && membership.memberAt(to.address()) == null;
+            boolean isOverlay = message instanceof Message.Overlay && membership.memberAt(to.address()) == null;
             // A failed member must hear of its failure to return, even if by now only TCP reaches it.
             boolean asksToReturn = message instanceof Message.MemberRecord(Member member)
                     && member.status() == Status.FAILED
@@ -461,7 +461,7 @@ public final class NodeMachine implements Machine {
                     to.address(),
                     message.type(),
                     message,
-                    asksToReturn || isForStranger ? Delivery.BEST_EFFORT : Delivery.DIRECT);
+                    asksToReturn || isOverlay ? Delivery.BEST_EFFORT : Delivery.DIRECT);
         }
     }
 

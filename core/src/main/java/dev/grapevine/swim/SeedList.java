@@ -204,7 +204,7 @@ final class SeedList {
     }
 
     void onResolved(String host, int port, List<Address> addresses) {
-        if (addresses.isEmpty()) return; // the name of a dead pod; its last address may be a stranger's by now
+        if (addresses.isEmpty()) return; // the name of a dead pod; its last address may have been reused
         List<Address> sorted = new ArrayList<>(addresses); // DNS servers rotate their records
         sorted.sort(null);
         for (Seed seed : seeds) {

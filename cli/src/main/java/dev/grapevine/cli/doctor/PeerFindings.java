@@ -29,7 +29,7 @@ final class PeerFindings {
         }
     }
 
-    /** Returns up to {@code limit} peers, by name: first those that the member doubts, then a random sample. */
+    /** Returns up to {@code limit} peers, by name: first the suspect or degraded ones, then a random sample. */
     static List<Diagnosis.Peer> choose(List<Diagnosis.Peer> peers, int limit) {
         List<Diagnosis.Peer> shuffled = new ArrayList<>(peers);
         Collections.shuffle(shuffled);

@@ -80,7 +80,7 @@ final class Connection implements Stream.Handler {
         return isReady() && ackedEnd >= dataEnd;
     }
 
-    /** Returns whether it has been waiting for the peer in vain for half the stall timeout. */
+    /** Returns whether it has made no progress for half the stall timeout. */
     boolean isStuck() {
         return stallDueNanos != NEVER && context.nowNanos - progressNanos >= STALL_TIMEOUTS / 2 * context.timeoutNanos;
     }

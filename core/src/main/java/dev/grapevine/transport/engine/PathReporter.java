@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Publishes degraded paths. Traffic moves to another carrier at the first doubt, but a path is reported only when
+ * Publishes degraded paths. Traffic moves to another carrier at the first timeout, but a path is reported only when
  * several re-tests agree, so that loss, a restart or a short partition does not look like a firewall.
  */
 final class PathReporter {

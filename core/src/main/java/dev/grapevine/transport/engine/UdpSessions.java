@@ -351,7 +351,7 @@ final class UdpSessions {
     void send(Address to, ByteBuffer body, boolean isJoin) {
         boolean isReply = to.equals(sender);
         Peer peer = isReply ? null : peers.get(to);
-        // It may be from a handshake with a stranger, before this node had learned of the member at that address.
+        // It may be from a handshake with another process, before this node knew the member at that address.
         if (peer != null && !isExpected(to, peer.identity)) peer = null;
         int size = body.remaining() + envelope.overheadBytes();
         if (isJoin || size > allowance(to) || envelope.isEncrypted() && !isReply && peer == null) {

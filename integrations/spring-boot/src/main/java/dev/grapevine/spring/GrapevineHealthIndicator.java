@@ -9,7 +9,7 @@ import org.springframework.boot.health.contributor.Health;
 
 /**
  * Reports DOWN if the node is closed or has a name conflict. A degraded node is UP, with its reasons in the details:
- * restarting it would not mend the network.
+ * restarting it would not fix the network.
  */
 final class GrapevineHealthIndicator extends AbstractHealthIndicator {
     private final Grapevine node;
