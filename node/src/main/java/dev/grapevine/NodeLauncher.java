@@ -77,6 +77,7 @@ final class NodeLauncher {
         return DriverSettings.named(config.name)
                 .maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS)
                 .maxBufferedBytes(MAX_BUFFERED_BYTES)
+                .readBytes(DriverSettings.MAX_READ_BYTES) // several batches, so that most need no reassembly
                 .listeners(config.executor);
     }
 

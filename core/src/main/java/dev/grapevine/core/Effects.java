@@ -11,9 +11,7 @@ import java.util.List;
  * themselves.
  */
 public final class Effects {
-    /** Size of a pooled buffer: the largest UDP payload over IPv4. */
-    public static final int BUFFER_BYTES = 65_507;
-
+    private static final int BUFFER_BYTES = 68 << 10; // a payload of 64 KiB with its headers
     private static final int SMALL_BYTES = 2_048;
 
     private final List<Effect> effects = new ArrayList<>();
@@ -32,7 +30,7 @@ public final class Effects {
      * Returns an empty big-endian heap buffer with room for at least {@code sizeBytes}. The caller owns it until {@link
      * #clear()}.
      *
-     * @param sizeBytes {@code >= 0}; a buffer above {@link #BUFFER_BYTES} is not pooled
+     * @param sizeBytes {@code >= 0}; a buffer above 68 KiB is not pooled
      */
     public ByteBuffer buffer(int sizeBytes) {
         if (sizeBytes > BUFFER_BYTES) return ByteBuffer.allocate(sizeBytes);
@@ -55,7 +53,7 @@ public final class Effects {
         smallUsed = 0;
         largeUsed = 0;
         // Free the memory of a burst.
-        if (large.size() > 4) large.subList(4, large.size()).clear();
+        if (large.size() > 16) large.subList(16, large.size()).clear();
         if (small.size() > 256) small.subList(256, small.size()).clear();
     }
 }

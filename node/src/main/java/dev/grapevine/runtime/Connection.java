@@ -151,10 +151,11 @@ final class Connection implements LoopHandler {
 
     private void read() {
         ByteBuffer received = loop.received();
+        int readBytes = transport.runner().settings().readBytes;
         for (int i = 0; i < READ_BATCH; i++) {
             int count;
             try {
-                count = channel.read(received.clear());
+                count = channel.read(received.clear().limit(readBytes));
             } catch (IOException e) {
                 if (detached) discard();
                 else fail(CloseReason.RESET);
@@ -169,7 +170,7 @@ final class Connection implements LoopHandler {
             lastActivityNanos = loop.nowNanos();
             transport.runner().counters().add(Counter.TCP_BYTES_IN, count);
             transport.runner().deliver(new Input.StreamBytes(id, received.flip()));
-            if (!channel.isOpen() || count < received.capacity()) return;
+            if (!channel.isOpen() || count < readBytes) return;
         }
         // The selector is level-triggered, so the next pass reads the rest.
     }

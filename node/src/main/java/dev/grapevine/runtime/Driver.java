@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import java.io.IOException;
@@ -62,6 +63,16 @@ public interface Driver extends AutoCloseable {
     default <T> CompletableFuture<T> command(Command command, Function<Object, T> conversion) {
         return command(command).thenApply(conversion);
     }
+
+    /**
+     * Submits a command that is built only when its turn comes, so that it can include whatever has accumulated until
+     * then. It keeps its order with other commands, and the limit of the command queue does not apply: the caller must
+     * bound what it submits. Both functions run on the event loop, so they must neither block nor call application code.
+     *
+     * @param onDone gets the machine's result, or the {@link Throwable} that {@link #command(Command)} would fail with. If
+     *     the machine has stopped, it may run on the calling thread, and {@code command} may not be called
+     */
+    void submit(Supplier<Command> command, Consumer<Object> onDone);
 
     /**
      * Submits a command and ignores its result.

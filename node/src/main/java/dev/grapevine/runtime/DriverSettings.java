@@ -10,7 +10,11 @@ import org.jspecify.annotations.Nullable;
  * sync is about 1 MiB and a join emits 10,000 events at once. Mutable: use one instance per machine.
  */
 public final class DriverSettings {
+    /** The upper limit of {@link #readBytes}. */
+    public static final int MAX_READ_BYTES = 256 << 10;
+
     final String name;
+    int readBytes = 64 << 10;
     int maxInboundStreams = 64;
     int maxOutboundStreams = 64;
     int maxBufferedBytes = 8 << 20;
@@ -51,6 +55,13 @@ public final class DriverSettings {
     /** Limits the send buffer of one connection. A connection whose peer reads too slowly is closed as overloaded. */
     public DriverSettings maxBufferedBytes(int bytes) {
         maxBufferedBytes = positive(bytes);
+        return this;
+    }
+
+    /** Sets the most bytes that one input from a connection has: up to {@link #MAX_READ_BYTES}, by default 64 KiB. */
+    public DriverSettings readBytes(int bytes) {
+        if (bytes > MAX_READ_BYTES) throw new IllegalArgumentException("readBytes must be at most 256 KiB: " + bytes);
+        readBytes = positive(bytes);
         return this;
     }
 

@@ -48,7 +48,7 @@ public final class EventLoop implements AutoCloseable {
     private final long pauseNanos;
     private final Selector selector;
     private final Thread thread;
-    private final ByteBuffer received = ByteBuffer.allocate(Effects.BUFFER_BYTES);
+    private final ByteBuffer received = ByteBuffer.allocate(DriverSettings.MAX_READ_BYTES);
     private final Effects effects = new Effects();
     private final NetAddresses addresses = new NetAddresses();
     private final DeadlineHeap<LoopHandler> deadlines = new DeadlineHeap<>();

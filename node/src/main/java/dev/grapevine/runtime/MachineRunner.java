@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.DeadlineHeap;
@@ -15,7 +16,6 @@ import java.nio.channels.DatagramChannel;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +37,7 @@ final class MachineRunner implements LoopHandler {
     private final TcpSockets tcp;
     private final @Nullable UdpSocket udp;
     private final DeadlineHeap.Alarm<LoopHandler> alarm = new DeadlineHeap.Alarm<>(this);
-    private final Map<Long, CompletableFuture<Object>> pendingCommands = new HashMap<>();
+    private final Map<Long, Consumer<Object>> pendingCommands = new HashMap<>();
     private final long startNanos;
     private long wallNanos; // when the wall clock was last reported
     private long wallMillis; // the value reported then
@@ -155,24 +155,20 @@ final class MachineRunner implements LoopHandler {
         if (observer.wants(event)) dispatcher.put(event);
     }
 
-    void command(Command command, @Nullable CompletableFuture<Object> future) {
+    /** @param onDone gets the result or an exception, on the event loop */
+    void command(Command command, @Nullable Consumer<Object> onDone) {
         if (!open) {
-            complete(future, new RejectedExecutionException(settings.name + " is closed"));
+            complete(onDone, new RejectedExecutionException(settings.name + " is closed"));
             return;
         }
         long id = ++lastCommandId;
-        if (future != null) pendingCommands.put(id, future);
+        if (onDone != null) pendingCommands.put(id, onDone);
 
         deliver(new Input.CommandReceived(id, command));
     }
 
-    /** Completes a command's future off the event loop; {@code result} is an exception if the command failed. */
-    private void complete(@Nullable CompletableFuture<Object> future, Object result) {
-        if (future == null) return;
-        loop.offload(() -> {
-            if (result instanceof Throwable error) future.completeExceptionally(error);
-            else future.complete(result);
-        });
+    private static void complete(@Nullable Consumer<Object> onDone, Object outcome) {
+        if (onDone != null) onDone.accept(outcome);
     }
 
     private void handle(Input input, long now) {
@@ -198,9 +194,9 @@ final class MachineRunner implements LoopHandler {
 
     private void onError(Input input, Throwable e) {
         if (e instanceof IllegalArgumentException && input instanceof Input.CommandReceived(long id, Command command)) {
-            CompletableFuture<Object> future = pendingCommands.remove(id);
-            if (future != null) {
-                complete(future, e);
+            Consumer<Object> onDone = pendingCommands.remove(id);
+            if (onDone != null) {
+                complete(onDone, e);
                 return;
             }
         }
@@ -266,8 +262,8 @@ final class MachineRunner implements LoopHandler {
         } catch (IOException e) {
             RuntimeLog.LOG.warn("{}: failed to close the TCP listener", settings.name, e);
         }
-        for (CompletableFuture<Object> future : pendingCommands.values())
-            complete(future, new RejectedExecutionException(settings.name + " closed"));
+        for (Consumer<Object> onDone : pendingCommands.values())
+            complete(onDone, new RejectedExecutionException(settings.name + " closed"));
         pendingCommands.clear();
     }
 }

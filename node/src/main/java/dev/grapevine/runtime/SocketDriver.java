@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import java.io.IOException;
@@ -123,8 +124,21 @@ public final class SocketDriver implements Driver {
     @Override
     public CompletableFuture<Object> command(Command command) {
         CompletableFuture<Object> result = new CompletableFuture<>();
-        if (!submit(() -> runner.command(command, result))) result.completeExceptionally(rejection());
+        if (!submit(() -> runner.command(command, outcome -> complete(result, outcome)))) result.completeExceptionally(rejection());
         return result;
+    }
+
+    // Off the event loop, because the future's dependent stages are application code.
+    private void complete(CompletableFuture<Object> future, Object outcome) {
+        loop.offload(() -> {
+            if (outcome instanceof Throwable error) future.completeExceptionally(error);
+            else future.complete(outcome);
+        });
+    }
+
+    @Override
+    public void submit(Supplier<Command> command, Consumer<Object> onDone) {
+        if (closed.isDone() || !loop.submit(() -> runner.command(command.get(), onDone))) onDone.accept(rejection());
     }
 
     private RejectedExecutionException rejection() {

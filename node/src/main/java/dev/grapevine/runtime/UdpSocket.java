@@ -14,6 +14,7 @@ final class UdpSocket implements LoopHandler {
     // Packets read per pass, so that one flooded socket cannot starve the others. It is roughly the number of small
     // packets that fit in a socket buffer, so that a seed keeps up with a burst of joins.
     private static final int BATCH = 128;
+    private static final int MAX_DATAGRAM_BYTES = 65_507; // over IPv4
 
     private final MachineRunner runner;
     private final DatagramChannel channel;
@@ -37,7 +38,7 @@ final class UdpSocket implements LoopHandler {
         for (int i = 0; i < BATCH; i++) {
             InetSocketAddress from;
             try {
-                from = (InetSocketAddress) channel.receive(received.clear());
+                from = (InetSocketAddress) channel.receive(received.clear().limit(MAX_DATAGRAM_BYTES));
             } catch (IOException e) {
                 return; // closed while handling an earlier packet, or an earlier send failed
             }

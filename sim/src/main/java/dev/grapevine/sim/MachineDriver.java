@@ -1,5 +1,6 @@
 package dev.grapevine.sim;
 
+import java.util.function.Supplier;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -17,7 +18,7 @@ final class MachineDriver {
     private record PendingCommand(Host host, CommandResult reply) {}
 
     /** A command that is queued for a machine. */
-    record QueuedCommand(long id, Command command, CommandResult reply) {}
+    record QueuedCommand(long id, Supplier<Command> command, CommandResult reply) {}
 
     /** Wall clocks start in November 2023, so that generations look realistic. */
     private static final long EPOCH_MILLIS = 1_700_000_000_000L;
@@ -137,7 +138,7 @@ final class MachineDriver {
             return;
         }
         pendingCommands.put(command.id(), new PendingCommand(host, command.reply()));
-        deliver(host, new Input.CommandReceived(command.id(), command.command()), null);
+        deliver(host, new Input.CommandReceived(command.id(), command.command().get()), null);
     }
 
     void resolved(Host host, int epoch, Input.Resolved resolved) {

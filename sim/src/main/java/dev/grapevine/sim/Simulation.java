@@ -1,5 +1,6 @@
 package dev.grapevine.sim;
 
+import java.util.function.Supplier;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Input;
@@ -130,6 +131,11 @@ public final class Simulation {
 
     /** Submits a command to a host's machine at the current time. The command is rejected if the host is down. */
     public CommandResult command(Host host, Command command) {
+        return commandLazily(host, () -> command);
+    }
+
+    /** Like {@link #command}, but builds the command only when its turn comes. */
+    public CommandResult commandLazily(Host host, Supplier<Command> command) {
         CommandResult result = new CommandResult();
         eventQueue.add(
                 nowNanos,

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit;
 
+import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
@@ -128,11 +129,29 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
 
     private void complete(CompletableFuture<Object> future, CommandResult reply) {
         pending.remove(future);
+        if (outcome(reply) instanceof Throwable error) future.completeExceptionally(error);
+        else future.complete(reply.result());
+    }
+
+    private static Object outcome(CommandResult reply) {
         String rejection = reply.rejectionReason();
-        if (rejection == null) future.complete(reply.result());
-        else
-            future.completeExceptionally(
-                    reply.invalidArgument() == null ? new RejectedException(rejection) : reply.invalidArgument());
+        if (rejection == null) return reply.result();
+        IllegalArgumentException invalid = reply.invalidArgument();
+        return invalid == null ? new RejectedException(rejection) : invalid;
+    }
+
+    @Override
+    public void submit(Supplier<Command> command, Consumer<Object> onDone) {
+        time.check();
+        if (closed.isDone()) {
+            onDone.accept(new RejectedExecutionException(name + " is closed"));
+            return;
+        }
+        CompletableFuture<Object> future = new CompletableFuture<>();
+        future.whenComplete((result, error) -> onDone.accept(error == null ? result : error));
+        pending.add(future);
+        CommandResult reply = simulation.commandLazily(host, command);
+        reply.whenDone(() -> complete(future, reply));
     }
 
     @Override

@@ -61,8 +61,7 @@ final class InspectionClient {
      */
     @Nullable
     InspectionReport received(ByteBuffer chunk) {
-        frames.add(chunk);
-        for (ByteBuffer packet; (packet = frames.next()) != null; ) {
+        for (ByteBuffer packet; (packet = frames.next(chunk)) != null; ) {
             if (!cipher.isReady()) {
                 cipher.onServerHello(packet);
                 continue;

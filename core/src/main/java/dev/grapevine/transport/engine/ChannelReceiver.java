@@ -1,5 +1,6 @@
 package dev.grapevine.transport.engine;
 
+import java.util.ArrayDeque;
 import dev.grapevine.transport.engine.TransportMessage.Segment;
 import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
 import java.nio.ByteBuffer;
@@ -12,6 +13,7 @@ final class ChannelReceiver {
     private final int id;
     private final FrameDecoder frames = new FrameDecoder(FrameDecoder.MAX_PACKET_BYTES);
     private final Map<Long, byte[]> early = new HashMap<>(); // by sequence; never iterated
+    private final ArrayDeque<ByteBuffer> ordered = new ArrayDeque<>(); // not yet split
     private int earlyBytes;
     private long next;
     private long selective;
@@ -40,14 +42,18 @@ final class ChannelReceiver {
         }
         for (byte[] bytes; (bytes = early.remove(next)) != null; next++, selective >>>= 1) {
             earlyBytes -= bytes.length;
-            frames.add(ByteBuffer.wrap(bytes));
+            ordered.add(ByteBuffer.wrap(bytes));
         }
         return new SegmentAck(id, next, selective);
     }
 
-    /** See {@link FrameDecoder#next}. */
+    /** See {@link FrameDecoder#next}. Call it after each {@link #add} until it returns null. */
     @Nullable
     ByteBuffer nextFrame() {
-        return frames.next();
+        for (; !ordered.isEmpty(); ordered.remove()) {
+            ByteBuffer frame = frames.next(ordered.element());
+            if (frame != null) return frame;
+        }
+        return null;
     }
 }

@@ -24,7 +24,7 @@ final class Connection implements Stream.Handler {
     private static final long IDLE_NANOS = 5_000_000_000L;
     private static final long IDLE_WITHOUT_UDP_NANOS = 20_000_000_000L; // probes come back to it
     private static final long ACCEPTED_IDLE_NANOS = 25_000_000_000L; // the client closes first
-    private static final int ACK_EVERY_BYTES = 128 << 10;
+    private static final int ACK_EVERY_BYTES = 512 << 10;
     private static final long NEVER = Long.MAX_VALUE;
 
     private record Queued(Encodable messages, boolean isReliable) {}

@@ -1,5 +1,6 @@
 package dev.grapevine.transport.engine;
 
+import java.util.Arrays;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
@@ -16,9 +17,8 @@ public final class FrameDecoder {
     private static final byte[] EMPTY = new byte[0];
 
     private int maxBytes;
-    private byte[] buffer = EMPTY;
-    private int start;
-    private int end;
+    private byte[] buffer = EMPTY; // the start of a frame that did not end in its chunk
+    private int size;
 
     /** Creates a decoder that rejects packets larger than {@code maxBytes}. */
     public FrameDecoder(int maxBytes) {
@@ -30,48 +30,45 @@ public final class FrameDecoder {
         this.maxBytes = maxBytes;
     }
 
-    /** Appends received bytes. Memory grows with the bytes received, never with a declared length. */
-    public void add(ByteBuffer chunk) {
-        int length = chunk.remaining();
-        if (buffer.length - end < length) {
-            int size = end - start;
-            byte[] target = buffer;
-            // Compaction is amortized: either little is left, or much was consumed since the last one.
-            if (buffer.length < size + length)
-                target = new byte[Math.max(size + length, Math.min(2 * size, HEADER_BYTES + maxBytes))];
-            System.arraycopy(buffer, start, target, 0, size);
-            buffer = target;
-            start = 0;
-            end = size;
-        }
-        chunk.get(buffer, end, length);
-        end += length;
-    }
-
-    /** Returns the size of the internal buffer. */
+    /** Returns the size of the internal buffer, which is 0 between frames. */
     int bufferedBytes() {
         return buffer.length;
     }
 
     /**
-     * Returns the next complete packet, valid until the next {@link #add}; null if more bytes are needed.
+     * Consumes received bytes up to the end of the next packet. A packet that lies within the chunk is not copied. Memory
+     * grows with the bytes received, never with a declared length.
      *
+     * @return the packet, valid as long as the chunk's bytes are; null if the chunk has ended first
      * @throws MalformedPacketException if a length is out of range; the stream must then be closed
      */
-    public @Nullable ByteBuffer next() {
-        int size = end - start;
-        if (size == 0) {
-            buffer = EMPTY; // an idle stream takes no memory
-            start = 0;
-            end = 0;
+    public @Nullable ByteBuffer next(ByteBuffer chunk) {
+        int start = chunk.position();
+        if (size == 0 && chunk.remaining() >= HEADER_BYTES) {
+            int length = checked(chunk.getInt(start));
+            if (length <= chunk.remaining() - HEADER_BYTES)
+                return chunk.position(start + HEADER_BYTES + length).slice(start + HEADER_BYTES, length);
         }
-        if (size < HEADER_BYTES) return null;
-        int length = ByteBuffer.wrap(buffer).getInt(start);
-        if (length <= 0 || length > maxBytes) throw new MalformedPacketException(Reason.TOO_LARGE, 0);
-        if (size < HEADER_BYTES + length) return null;
-        ByteBuffer packet =
-                ByteBuffer.wrap(buffer, start + HEADER_BYTES, length).slice();
-        start += HEADER_BYTES + length;
+        if (!fill(chunk, HEADER_BYTES)) return null;
+        int length = checked(ByteBuffer.wrap(buffer).getInt());
+        if (!fill(chunk, HEADER_BYTES + length)) return null;
+        ByteBuffer packet = ByteBuffer.wrap(buffer).slice(HEADER_BYTES, length);
+        buffer = EMPTY;
+        size = 0;
         return packet;
+    }
+
+    private int checked(int length) {
+        if (length <= 0 || length > maxBytes) throw new MalformedPacketException(Reason.TOO_LARGE, 0);
+        return length;
+    }
+
+    /** Moves bytes to the buffer until it has {@code wanted}. Returns whether it has. */
+    private boolean fill(ByteBuffer chunk, int wanted) {
+        int count = Math.clamp(wanted - size, 0, chunk.remaining());
+        if (buffer.length < size + count) buffer = Arrays.copyOf(buffer, (int) Math.min(wanted, 2L * (size + count)));
+        chunk.get(buffer, size, count);
+        size += count;
+        return size >= wanted;
     }
 }

@@ -105,9 +105,8 @@ final class Streams {
             context.onBadPacket(Reason.TOO_LARGE, stream.remote);
             return false;
         }
-        stream.frames.add(bytes);
         try {
-            for (ByteBuffer packet; (packet = stream.frames.next()) != null; ) {
+            for (ByteBuffer packet; (packet = stream.frames.next(bytes)) != null; ) {
                 if (stream.session.isReady()) {
                     if (!onPacket(stream, packet)) return false;
                 } else if (stream.isAccepted()) {

@@ -52,7 +52,7 @@ final class TransportContext {
         this.host = host;
         this.self = self;
         this.timeoutNanos = config.ackTimeoutNanos();
-        maxQueuedBytes = Math.max(config.bufferBytes() / 16, 2L << 20); // the protocols' send windows must fit
+        maxQueuedBytes = Math.max(config.bufferBytes() / 8, 4L << 20); // the protocols' send windows must fit
         maxIncompleteBytes = Math.max(config.bufferBytes(), FrameDecoder.MAX_PACKET_BYTES + (3L << 20));
         Envelope primary = new Envelope(config.cluster(), config.keys(), config.secret());
         boolean acceptsBoth = config.keys() != null && settings.encryption() != EncryptionMode.REQUIRE;

@@ -28,11 +28,11 @@ class FrameDecoderFuzzTest {
         List<ByteBuffer> packets = new ArrayList<>();
         try {
             for (int offset = 1; offset < input.length; offset += chunkBytes) {
-                decoder.add(ByteBuffer.wrap(input, offset, Math.min(chunkBytes, input.length - offset)));
+                ByteBuffer chunk = ByteBuffer.wrap(input, offset, Math.min(chunkBytes, input.length - offset));
                 if (decoder.bufferedBytes()
                         > Math.max(2 * input.length, FrameDecoder.HEADER_BYTES + MAX_FRAME_BYTES + chunkBytes))
                     throw new AssertionError("buffered " + decoder.bufferedBytes() + " of " + input.length + " bytes");
-                for (ByteBuffer packet; (packet = decoder.next()) != null; ) {
+                for (ByteBuffer packet; (packet = decoder.next(chunk)) != null; ) {
                     byte[] copy = new byte[packet.remaining()];
                     packet.get(copy);
                     packets.add(ByteBuffer.wrap(copy));

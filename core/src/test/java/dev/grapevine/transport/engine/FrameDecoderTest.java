@@ -30,9 +30,9 @@ class FrameDecoderTest {
         List<Integer> seen = new ArrayList<>();
         while (stream.hasRemaining()) {
             int size = Math.min(chunkBytes, stream.remaining());
-            frames.add(stream.slice(stream.position(), size));
+            ByteBuffer chunk = stream.slice(stream.position(), size);
             stream.position(stream.position() + size);
-            for (ByteBuffer packet; (packet = frames.next()) != null; ) {
+            for (ByteBuffer packet; (packet = frames.next(chunk)) != null; ) {
                 for (int i = 0; i < packet.remaining(); i++)
                     assertThat(packet.get(i)).isEqualTo((byte) (packet.remaining() + i));
                 seen.add(packet.remaining());
@@ -46,17 +46,16 @@ class FrameDecoderTest {
     void aLengthOutOfRangeIsMalformed() {
         for (int length : new int[] {0, -1, 11, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
             FrameDecoder frames = new FrameDecoder(10);
-            frames.add(ByteBuffer.allocate(4).putInt(length).flip());
-            assertThatThrownBy(frames::next).isInstanceOf(MalformedPacketException.class);
+            ByteBuffer header = ByteBuffer.allocate(4).putInt(length).flip();
+            assertThatThrownBy(() -> frames.next(header)).isInstanceOf(MalformedPacketException.class);
         }
     }
 
     @Test
     void memoryGrowsWithReceivedBytesNotWithAnnouncedLengths() {
         FrameDecoder frames = new FrameDecoder(1 << 30);
-        frames.add(ByteBuffer.allocate(4).putInt(1 << 30).flip());
-        for (int i = 0; i < 100; i++) frames.add(ByteBuffer.allocate(10));
-        assertThat(frames.next()).isNull();
+        frames.next(ByteBuffer.allocate(4).putInt(1 << 30).flip());
+        for (int i = 0; i < 100; i++) assertThat(frames.next(ByteBuffer.allocate(10))).isNull();
         assertThat(frames.bufferedBytes()).isLessThan(2_100);
     }
 }
