@@ -83,9 +83,7 @@ final class JoinHandler {
 
     /** A dual-stack process may have swapped its two addresses since it sent a join. */
     private static boolean isAtAddressOf(Member existing, Member joiner) {
-        return existing.generation() == joiner.generation()
-                ? existing.hasAddress(joiner.address())
-                : existing.address().equals(joiner.address());
+        return existing.hasAddress(joiner.address());
     }
 
     /**

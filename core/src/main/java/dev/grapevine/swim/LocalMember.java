@@ -308,9 +308,7 @@ final class LocalMember {
     void onNameConflict(Member other, long ageMillis, Route from) {
         Member self = context.self.member;
         if (conflicting != null) conflictingSeenNanos = context.nowNanos;
-        if (conflicting != null
-                || !other.name().equals(self.name())
-                || other.address().equals(self.address())) return;
+        if (conflicting != null || !other.name().equals(self.name()) || self.hasAddress(other.address())) return;
         long localAge = ageMillis();
         // If neither node has peers, the one that received the join keeps the name.
         boolean isJoiner = context.table.live() == 1 && !other.address().equals(reportedConflict);

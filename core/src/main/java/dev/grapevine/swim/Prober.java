@@ -305,9 +305,7 @@ final class Prober {
         probe.tcpFailed = true;
         probe.refused |= reason == CloseReason.REFUSED;
         observe(probe, ProbeType.TCP, "", toResult(reason));
-        // Nothing listens on that port, so a restarted process can take over its name immediately.
-        if (probe.refused && probe.purpose == Purpose.NAME_CONFLICT) fail(probe);
-        else failIfExhausted(probe);
+        failIfExhausted(probe); // a refusal alone proves nothing, since a firewall may send it
     }
 
     private static ProbeResult toResult(CloseReason reason) {

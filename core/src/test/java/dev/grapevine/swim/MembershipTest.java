@@ -491,8 +491,10 @@ class MembershipTest {
         addMembers(1, 2);
         List<Effect> sent = receive(30, new Message.Join(sameNameProcess(1, 500), address(0)));
         List<Effect> refused = handle(new Input.StreamFailed(address(1), pingSequence(sent, 1), CloseReason.REFUSED));
-        assertThat(refused).contains(send(30, admission(sameNameProcess(1, 1001), member(0), member(2))));
-        assertThat(kinds(refused)).containsExactly(Kind.RESTARTED);
+        assertThat(kinds(refused)).as("a firewall may have refused").isEmpty();
+        List<Effect> silent = runUntil(now + LAN.maxProbeTimeoutNanos());
+        assertThat(silent).contains(send(30, admission(sameNameProcess(1, 1001), member(0), member(2))));
+        assertThat(kinds(silent)).containsExactly(Kind.RESTARTED);
         assertThat(node.member("n1")).isEqualTo(sameNameProcess(1, 1001));
     }
 
@@ -506,6 +508,16 @@ class MembershipTest {
         assertThat(receive(1, new Message.Join(member(1), address(0))))
                 .contains(send(1, new Message.MemberRecord(refuted)));
         assertThat(node.member(refuted.name())).isEqualTo(refuted);
+    }
+
+    @Test
+    void aDelayedJoinWithAnOlderGenerationAndTheOtherAddressGivesItsSenderNoNewGeneration() {
+        Address v6 = new Address(0x2001_0db8_0000_0000L, 1, address(1).port(), true);
+        Member swapped = member(1).withAddress(v6, 1).withAlternateAddress(address(1));
+        receive(1, new Update.Alive(swapped, 0));
+        assertThat(receive(1, new Message.Join(member(1, 400, 0, Status.ALIVE), address(0))))
+                .contains(send(1, new Message.MemberRecord(swapped)));
+        assertThat(node.member("n1")).isEqualTo(swapped);
     }
 
     @Test

@@ -90,6 +90,17 @@ class NodeIdentityTest {
         assertThat(node(sim.hosts().get(2)).membership().self()).isEqualTo(before);
     }
 
+    @Test
+    void aMemberKeepsItsNameAlthoughAFirewallRejectsTcp() {
+        cluster();
+        sim.network().partition(Partition.split(NODES, NODES), Partition.Scope.TCP_REJECTED);
+        Member before = node(sim.hosts().get(2)).membership().self();
+        join(add("n2"), sim.hosts().get(0));
+        sim.runFor(Duration.ofMinutes(1)); // in some of its attempts the refusal overtakes the member's ack
+        assertThat(node(sim.hosts().get(2)).membership().self()).isEqualTo(before);
+        assertConverged();
+    }
+
     @ParameterizedTest(name = "first node is joining: {0}")
     @ValueSource(booleans = {false, true})
     void seedWinsNameConflictBetweenTwoSingleNodes(boolean waiting) {
