@@ -139,6 +139,26 @@ class TransportTest {
         assertThat(node(1).senders).containsExactly(host(0).address(), host(0).address());
     }
 
+    @Test
+    void aPauseThatOutlastsTheFlowsOfTwoPortMappingsDoesNotBlockUdp() {
+        start();
+        for (Host host : simulation.hosts()) simulation.addPortMapping(host);
+        sendFor(1, 100, BEST_EFFORT);
+        // A node notices a pause by an overdue timer, and only one that has sent something has a timer.
+        simulation.command(host(1), new TransportNode.Send(host(2).address(), -1, 100, BEST_EFFORT));
+        run(3_000);
+        simulation.pause(host(1));
+        send(1, 100, BEST_EFFORT);
+        run(10);
+        simulation.pause(host(0)); // or its retries would keep the flows alive
+        run(100_000);
+        simulation.resume(host(1));
+        simulation.resume(host(0));
+        sendFor(20, 100, BEST_EFFORT);
+        assertThat(node(0).transport.degradedPaths()).isEmpty();
+        assertThat(node(0).transport.usesTcp(host(1).address())).isFalse();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {300, 1_000, 2_000, 5_000, 20_000})
     void aPartitionIsNotReportedAsAFirewall(int millis) {
@@ -235,6 +255,33 @@ class TransportTest {
         sendFor(11, 5_000, RELIABLE);
         assertThat(node(1).received).isEqualTo(allSent());
         assertThat(node(0).transport.degradedPaths()).isEmpty();
+    }
+
+    @Test
+    void whatAChannelSendsToTheNextProcessAtAnAddressIsReportedAsLost() {
+        start();
+        network.partition(EVERYWHERE, Scope.TCP_REJECTED);
+        sendFor(1, 100, RELIABLE);
+        simulation.crash(host(1));
+        simulation.restart(host(1));
+        send(1, 100, RELIABLE); // the new process can ack it only selectively, since it lacks the earlier segments
+        run(3_500);
+        assertThat(node(1).received).isEmpty();
+        assertThat(node(0).failures).containsExactly(host(1).address());
+    }
+
+    @Test
+    void aNewMemberAtAReusedAddressGetsANewChannel() {
+        start();
+        network.partition(EVERYWHERE, Scope.TCP_REJECTED);
+        sendFor(1, 100, RELIABLE);
+        simulation.crash(host(1));
+        simulation.restart(host(1));
+        node(0).transport.onMemberChanged(null, Objects.requireNonNull(node(0).memberAt(host(1).address())));
+        send(1, 100, RELIABLE);
+        run(1_000);
+        assertThat(node(1).received).containsExactly(sent - 1);
+        assertThat(node(0).failures).isEmpty();
     }
 
     @Test

@@ -137,7 +137,8 @@ final class ChannelSender {
     }
 
     void onAck(SegmentAck ack, long nowNanos) {
-        if (ack.channel() != id || ack.next() > nextSequence) return;
+        // An ack that lacks what was acked before is either old, or from a new process that will never get that part.
+        if (ack.channel() != id || ack.next() > nextSequence || ack.next() < nextSequence - inFlight.size()) return;
         long latestAcked = 0;
         for (InFlight sent : inFlight) {
             long offset = sent.segment.sequence() - ack.next();
@@ -148,7 +149,8 @@ final class ChannelSender {
             window = Math.min(WINDOW, window + (window < slowStartLimit ? 1 : 1 / window));
         }
         if (latestAcked == 0) return;
-        while (!inFlight.isEmpty() && inFlight.element().isAcked) inFlight.remove();
+        // Only the cumulative ack says that a segment was delivered (RFC 2018, section 8).
+        while (!inFlight.isEmpty() && inFlight.element().segment.sequence() < ack.next()) inFlight.remove();
         onProgress(nowNanos);
         for (InFlight sent : inFlight)
             if (!sent.isAcked && sent.transmission + REORDERING <= latestAcked) retransmit(sent, nowNanos);

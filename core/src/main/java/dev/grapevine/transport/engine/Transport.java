@@ -122,7 +122,10 @@ public final class Transport {
             case Input.StreamDrained(long stream) -> streams.onDrained(stream);
             case Input.StreamEnded(long stream) -> streams.finish(stream);
             case Input.StreamClosed(long stream, CloseReason reason) -> streams.onClosed(stream, reason);
-            case Input.Paused(long pauseNanos) -> streams.onPause(pauseNanos);
+            case Input.Paused(long pauseNanos) -> {
+                context.onPause(pauseNanos);
+                streams.onPause(pauseNanos);
+            }
             case Input.Tick() -> {
                 streams.tick();
                 paths.tick();
@@ -350,9 +353,9 @@ public final class Transport {
         if (isSameProcess && before != null && before.isLive() == member.isLive()) return;
         if (before != null && !member.equals(context.host.memberAt(address))) return; // another has its address now
         paths.onMemberChanged(address);
-        if (before == null || isSameProcess && member.status() != Status.FAILED) return;
-        pool.onPeerEnded(address);
-        channels.close(address);
+        if (isSameProcess && member.status() != Status.FAILED) return;
+        if (before != null) pool.onPeerEnded(address);
+        channels.close(address); // also for a new member: it would be the channel to the last one at that address
     }
 
     // ---- encryption and counters

@@ -20,6 +20,9 @@ final class TransportContext {
     /** The packet size that is used until a larger one is confirmed (RFC 8899, BASE_PLPMTU). */
     private static final int BASE_PACKET_BYTES = 1_200;
 
+    /** A NAT may forget an idle UDP flow after this long; Linux does after 30 s. */
+    private static final long NAT_FLOW_NANOS = 20_000_000_000L;
+
     private static final int TYPES = 256;
 
     final TransportSettings settings;
@@ -42,6 +45,7 @@ final class TransportContext {
     private final long maxIncompleteBytes;
     private long incompleteBytes;
     private long draws;
+    private long staleUntilNanos; // until then, datagrams may be ones that have waited through a long pause
 
     long nowNanos;
     Effects effects = new Effects();
@@ -112,6 +116,19 @@ final class TransportContext {
         Address alternate = member == null ? null : member.alternateAddress();
         if (member == null || alternate == null) return advertised;
         return alternate.equals(advertised) ? member.address() : alternate; // the member may have swapped the two
+    }
+
+    void onPause(long pauseNanos) {
+        if (pauseNanos >= NAT_FLOW_NANOS) staleUntilNanos = nowNanos + timeoutNanos;
+    }
+
+    /**
+     * Returns whether this may be the translated source of a datagram that has waited through a long pause. A reply
+     * would open a new flow from another port, which a NAT may then use for all later replies, and the peer's NAT drops
+     * those.
+     */
+    boolean mayBeExpiredNatFlow(Address to) {
+        return nowNanos < staleUntilNanos && host.memberAt(to) == null;
     }
 
     /** Returns the address under which the protocols know the sender of a datagram. */

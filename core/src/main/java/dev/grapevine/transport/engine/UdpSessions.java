@@ -411,6 +411,7 @@ final class UdpSessions {
 
     private void finishAndSend(
             Address to, ByteBuffer packet, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
+        if (context.mayBeExpiredNatFlow(to)) return;
         envelope.finishPacket(packet, 0, binding, hasHandshake, boundTo, keyId);
         context.effects.add(
                 new Effect.SendDatagram(to.equals(sender) ? source : context.socketAddress(to), packet.flip()));
