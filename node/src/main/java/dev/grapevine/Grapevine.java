@@ -100,7 +100,7 @@ public final class Grapevine implements AutoCloseable {
         this.router = router;
         this.resources = resources;
         this.listeners = listeners;
-        this.state = new ReplicatedState(new Replica(name, driver, machine::state, listeners), resources.store());
+        this.state = new ReplicatedState(new Replica(name, driver, machine.state(), listeners), resources.store());
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
         this.rings = new RingRegistry(name, driver, resources.store());
         RpcDispatcher handlers =

@@ -49,7 +49,7 @@ public final class LwwMap {
         return get(key).map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
-    /** Returns the keys in ascending order. */
+    /** Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. */
     public Set<String> keys() {
         return replica.names(namespace);
     }

@@ -73,10 +73,10 @@ public final class MultiValueMap {
 
     /** Returns the siblings of a key from the local replica. */
     public Read get(String key) {
-        return replica.read(store -> new Read(store.get(StateKey.shared(namespace, key))));
+        return new Read(replica.store().get(StateKey.shared(namespace, key)));
     }
 
-    /** Returns the keys in ascending order. */
+    /** Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. */
     public Set<String> keys() {
         return replica.names(namespace);
     }

@@ -1,7 +1,6 @@
 package dev.grapevine;
 
 import dev.grapevine.membership.Member;
-import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Per-node key-value state, as in Scuttlebutt or Cassandra's endpoint state: each node writes only its own map, and
- * every node can read all maps. Reads are local. A node's state is deleted when it leaves; a crashed node's state stays
+ * every node can read all maps. Reads are {@linkplain ReplicatedState local}. A node's state is deleted when it leaves; a crashed node's state stays
  * until the node is reaped.
  * <pre>{@code
  * node.state().nodeState().put("role", "primary");
@@ -76,27 +75,19 @@ public final class NodeState {
 
     /** Returns one key's value for each of these nodes, by node name; nodes without the key are omitted. */
     Map<String, String> getStrings(List<Member> owners, String key) {
-        return replica.read(store -> {
-            Map<String, String> getStrings = new LinkedHashMap<>();
-            for (Member owner : owners) {
-                byte[] value = Replica.value(store.get(StateKey.nodeState(owner.name(), key)));
-                if (value != null) getStrings.put(owner.name(), new String(value, StandardCharsets.UTF_8));
-            }
-            return getStrings;
-        });
+        Map<String, String> values = new LinkedHashMap<>();
+        for (Member owner : owners) getString(owner.name(), key).ifPresent(value -> values.put(owner.name(), value));
+        return values;
     }
 
-    /** Returns a copy of a node's entire state, by key. */
+    /** Returns a copy of a node's entire state, by key. It is {@linkplain ReplicatedState weakly consistent}. */
     public Map<String, byte[]> of(String owner) {
-        return replica.read(store -> {
-            Map<String, byte[]> values = new LinkedHashMap<>();
-            for (Map.Entry<StateKey, Entry> entry :
-                    Namespaces.nodeStateOf(store, owner).entrySet()) {
-                byte[] value = Replica.value(entry.getValue());
-                if (value != null) values.put(entry.getKey().name(), value);
-            }
-            return values;
+        Map<String, byte[]> values = new LinkedHashMap<>();
+        Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
+            byte[] value = Replica.value(entry);
+            if (value != null) values.put(key.name(), value);
         });
+        return values;
     }
 
     /**

@@ -136,9 +136,7 @@ final class NodeStore implements AutoCloseable {
         if (replica == null || !log.needsSnapshot()) return;
         List<StorageRecord> metadataRecords = new ArrayList<>();
         metadata.forEach((key, value) -> metadataRecords.add(new StorageRecord(key.bytes(), value)));
-        log.offerSnapshot(Stream.concat(
-                        metadataRecords.stream(),
-                        replica.persistentRecords().stream().map(entry -> entry.get()))
+        log.offerSnapshot(Stream.concat(metadataRecords.stream(), replica.persistentRecords())
                 .iterator());
     }
 

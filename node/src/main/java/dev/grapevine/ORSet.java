@@ -32,7 +32,7 @@ public final class ORSet {
         return replica.latest(StateKey.shared(namespace, element)).isPresent();
     }
 
-    /** Returns the elements in ascending order. */
+    /** Returns a {@linkplain ReplicatedState weakly consistent} copy of the elements, in ascending order. */
     public Set<String> elements() {
         return replica.names(namespace);
     }

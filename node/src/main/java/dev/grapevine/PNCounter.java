@@ -23,9 +23,9 @@ public final class PNCounter {
         this.name = name;
     }
 
-    /** Returns the sum of all changes on the local replica. */
+    /** Returns the sum of all changes on the local replica. One that arrives during the call counts once or not at all. */
     public long value() {
-        return replica.read(store -> CounterState.value(store, name));
+        return CounterState.value(replica.store(), name);
     }
 
     /**

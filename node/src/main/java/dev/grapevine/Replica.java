@@ -10,26 +10,28 @@ import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StateStore;
 import dev.grapevine.state.VersionVector;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The local replica, shared by all of a node's collections. Reads are local; writes are commands to the machine. */
-record Replica(String owner, Driver driver, Supplier<StateReplica> machine, ListenerRegistry listeners) {
-    <T> T read(Function<StateStore, T> reader) {
-        return driver.read(() -> reader.apply(machine.get().store()));
+/**
+ * The local replica, shared by all of a node's collections. Reads run on the caller's thread; writes are commands to
+ * the machine.
+ */
+record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners) {
+    /** Returns the store. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
+    StateStore store() {
+        return machine.store();
     }
 
     /** Returns the winning value of a key; empty if there is none. */
     Optional<byte[]> latest(StateKey key) {
-        return read(store -> Optional.ofNullable(value(store.get(key))));
+        return Optional.ofNullable(value(store().get(key)));
     }
 
     /** Returns a copy of the winning value; null if there is none. */
@@ -41,13 +43,11 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
 
     /** Returns the keys of a namespace that have a value, in ascending order. */
     Set<String> names(String namespace) {
-        return read(store -> {
-            Set<String> names = new TreeSet<>();
-            for (Map.Entry<StateKey, Entry> entry :
-                    Namespaces.entriesOf(store, namespace).entrySet())
-                if (entry.getValue().hasValue()) names.add(entry.getKey().name());
-            return names;
+        Set<String> names = new TreeSet<>();
+        Namespaces.forEachEntry(store(), namespace, (key, entry) -> {
+            if (entry.hasValue()) names.add(key.name());
         });
+        return names;
     }
 
     /**

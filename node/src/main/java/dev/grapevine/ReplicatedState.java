@@ -16,6 +16,16 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * node.state().lwwMap("config").put("mode", "blue").join().replicatedToAll().join();
  * }</pre>
+ *
+ * <p><b>Reads</b> run on the caller's thread, take no lock, and neither wait for the node nor delay it.
+ * <ul>
+ * <li>A read sees every write of this node whose future has completed, and a read in a listener sees that listener's
+ *     change, or something later. A write whose future has not completed may not be visible yet, even to its writer.
+ * <li>A read of one key is atomic, and never returns an older state of it than a read before it did.
+ * <li>A read of many keys is <em>weakly consistent</em>, like an iterator of {@link
+ *     java.util.concurrent.ConcurrentHashMap}: it has each key as it was at some moment during the call. There are no
+ *     transactions over several keys.
+ * </ul>
  */
 public final class ReplicatedState {
     private final Replica replica;

@@ -3,7 +3,6 @@ package dev.grapevine;
 import dev.grapevine.core.Convergence;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
-import dev.grapevine.state.StateStore;
 import java.util.function.Consumer;
 
 /** Reports on state replication at this node. */
@@ -21,7 +20,7 @@ public final class ReplicationStatus {
      */
     public Convergence convergence() {
         startTracking();
-        return replica.driver().read(() -> replica.machine().get().convergence());
+        return replica.driver().read(replica.machine()::convergence);
     }
 
     /** Adds a listener for changes of {@link #convergence}. */
@@ -44,21 +43,21 @@ public final class ReplicationStatus {
 
     /** Returns a hash of the visible state. It is equal on nodes that have converged. */
     public long digest() {
-        return replica.read(StateStore::contentHash);
+        return replica.driver().read(replica.store()::contentHash);
     }
 
     /** Returns the number of keys with a value. */
     public int size() {
-        return replica.read(StateStore::size);
+        return replica.store().size();
     }
 
     /** Returns the number of tombstones kept because some member may not have seen them yet. */
     public int tombstones() {
-        return replica.read(StateStore::tombstones);
+        return replica.driver().read(replica.store()::tombstones);
     }
 
     /** Returns the total bytes sent for state replication. */
     public long sentBytes() {
-        return replica.driver().read(() -> replica.machine().get().sentBytes());
+        return replica.driver().read(replica.machine()::sentBytes);
     }
 }

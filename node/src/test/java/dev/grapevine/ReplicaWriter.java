@@ -53,7 +53,8 @@ final class ReplicaWriter implements AutoCloseable {
                 "a",
                 generation,
                 new StateSettings(100_000_000L, 10_000_000_000L, 1 << 20, 1_000_000, 256 << 20, 1e6),
-                new SplittableRandom(generation));
+                new SplittableRandom(generation),
+                generation);
         replica.enablePersistence();
         store.restore(replica, command -> {
             if (command instanceof StateCommand.Restore restore) deliver(new Input.CommandReceived<>(0, restore));

@@ -19,7 +19,7 @@ import java.util.SplittableRandom;
  * <p>{@code java -cp ... dev.grapevine.bench.ReconcileBench 100000 0 1 8 64 1000 10000}
  */
 public final class ReconcileBench {
-    private final List<IdMap<Long>> sets = List.of(new IdMap<>(), new IdMap<>());
+    private final List<IdMap> sets = List.of(new IdMap(0), new IdMap(0));
     private final List<Reconciler> nodes = new ArrayList<>();
     private final SplittableRandom random;
     private final ArrayDeque<Sent> link = new ArrayDeque<>();
@@ -33,9 +33,9 @@ public final class ReconcileBench {
         random = new SplittableRandom(differences);
         for (int i = 0; i < common; i++) {
             long id = random.nextLong() >>> 16;
-            for (IdMap<Long> set : sets) set.put(id, id);
+            for (IdMap set : sets) set.put(id, 0);
         }
-        for (IdMap<Long> set : sets) nodes.add(new Reconciler(set, 2_000_000_000L, random));
+        for (IdMap set : sets) nodes.add(new Reconciler(set, 2_000_000_000L, random));
     }
 
     /** Runs the benchmark. */
@@ -68,7 +68,7 @@ public final class ReconcileBench {
     private long exchange(int differences) {
         for (int i = 0; i < differences; i++) {
             long id = random.nextLong() >>> 16;
-            sets.get(random.nextInt(2)).put(id, id);
+            sets.get(random.nextInt(2)).put(id, 0);
         }
         // CPU time, so that other programs do not affect the result.
         long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
@@ -108,6 +108,6 @@ public final class ReconcileBench {
     }
 
     private void give(Address to, long[] ids) {
-        for (long id : ids) sets.get(to.port() - 1).put(id, id);
+        for (long id : ids) sets.get(to.port() - 1).put(id, 0);
     }
 }

@@ -87,7 +87,8 @@ public class StateDeltaBenchmark {
             "a",
             1,
             new StateSettings(200_000_000L, 10_000_000_000L, 1L << 40, 1_000_000, 256 << 20, 1e9),
-            RandomGeneratorFactory.of("L64X128MixRandom").create(1));
+            RandomGeneratorFactory.of("L64X128MixRandom").create(1),
+            1);
     private final Member self = new Member("a", 1, 0, Status.ALIVE, PEER, Tags.NONE, 1, 1);
     private Input<StateMessage, StateCommand> request = new Input.Tick<>();
     private final List<Effect<StateMessage>> effects = new ArrayList<>();

@@ -197,7 +197,11 @@ final class ProtocolDispatcher {
         Aggregator aggregates = new Aggregator(random.split());
         QueryProtocol queries = new QueryProtocol(gossipNanos, random.split());
         CoordinateProtocol coordinateProtocol = new CoordinateProtocol(random.split());
-        StateReplica state = new StateReplica(settings.name(), settings.generation(), stateSettings, random.split());
+        RandomGenerator stateRandom = random.split();
+        samplingRandom = random.split();
+        RandomGenerator ringRandom = random.split();
+        StateReplica state =
+                new StateReplica(settings.name(), settings.generation(), stateSettings, stateRandom, random.nextLong());
         if (protocols.persistState()) state.enablePersistence();
         InitialSync initialSync = new InitialSync(this::syncRanges, this::contains);
         topics = new Runner<>(
@@ -234,14 +238,13 @@ final class ProtocolDispatcher {
                 new StalenessTracker(state, settings.membership()));
         SortedMap<Integer, Drainable> drainables = new TreeMap<>();
         drain = new Drain(drainables, initialSync);
-        samplingRandom = random.split();
         rings = new Runner<>(
                 "ring",
                 44,
                 RingMessage.class,
                 RingCommand.class,
                 RingMessage::decode,
-                new RingProtocol(protocols.persistState(), random.split()));
+                new RingProtocol(protocols.persistState(), ringRandom));
         runners = new Runner<?, ?>[] {
             new Runner<>("rumor", 32, RumorMessage.class, PublishRumor.class, RumorMessage::decode, rumors),
             new Runner<>(

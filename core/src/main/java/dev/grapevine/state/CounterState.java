@@ -28,7 +28,7 @@ public final class CounterState {
     /** The newest runs of a node are not folded, in case a member that nobody lists any more has more of them. */
     private static final int UNFOLDED_RUNS = 8;
 
-    private static final char RUN_SEPARATOR = '\0'; // sorts a node's runs right after its base
+    private static final char RUN_SEPARATOR = '\0';
 
     private record Sum(long increments, long decrements) {
         static final Sum NONE = new Sum(0, 0);
@@ -139,18 +139,24 @@ public final class CounterState {
     }
 
     private static NavigableMap<StateKey, Entry> runs(StateStore store, StateKey base) {
-        StateKey end = StateKey.shared(base.namespace(), base.name() + (char) (RUN_SEPARATOR + 1));
-        return store.entries().subMap(base, false, end, false);
+        String prefix = base.name() + RUN_SEPARATOR;
+        NavigableMap<StateKey, Entry> runs = new TreeMap<>();
+        Namespaces.forEachEntry(store, base.namespace(), (key, entry) -> {
+            if (key.name().startsWith(prefix)) runs.put(key, entry);
+        });
+        return runs;
     }
 
-    /** Returns the counter's value in this store; 0 if it was never changed. */
+    /** Returns the counter's value in this store; 0 if it was never changed. Any thread may call this. */
     public static long value(StateStore store, String counter) {
         Map<String, NodeTotals> byNode = new LinkedHashMap<>();
-        Namespaces.entriesOf(store, Namespaces.counter(counter)).forEach((key, entry) -> {
+        Namespaces.forEachEntry(store, Namespaces.counter(counter), (key, entry) -> {
             int end = key.name().indexOf(RUN_SEPARATOR);
             String node = end < 0 ? key.name() : key.name().substring(0, end);
             byNode.computeIfAbsent(node, absent -> new NodeTotals()).join(entry);
         });
+        // Runs may have been folded and deleted after their base was visited, so the bases are read again.
+        byNode.forEach((node, totals) -> totals.join(NodeTotals.of(store.get(baseKey(counter, node)))));
         long value = 0;
         for (NodeTotals totals : byNode.values()) {
             Sum total = totals.total();
@@ -203,9 +209,10 @@ public final class CounterState {
 
     /** Returns a hash, never 0, of all counters' values whose writers have ended. */
     static long hashOfEnded(StateStore store, Predicate<Origin> hasEnded) {
-        long hash = 0;
-        for (Entry entry : Namespaces.allCounters(store).values())
-            for (Sibling sibling : entry.siblings()) if (hasEnded.test(sibling.origin())) hash ^= sibling.hash();
-        return hash | 1;
+        long[] hash = {0};
+        store.visible.table.forEach(Namespaces::isCounter, (key, entry) -> {
+            for (Sibling sibling : entry.siblings()) if (hasEnded.test(sibling.origin())) hash[0] ^= sibling.hash();
+        });
+        return hash[0] | 1;
     }
 }

@@ -107,8 +107,10 @@ final class DeltaExchange {
             if (log == null || log.maxVersion == log.broadcastUpTo) continue;
             Backlog backlog = new Backlog(log, log.broadcastUpTo);
             isSmall &= backlog.pending() <= MAX_BROADCAST_UPDATES;
-            for (StateKey key : log.slotsAfter(log.broadcastUpTo).values())
-                isSmall = isSmall && store.getMerged(key).isSmall();
+            for (Segment.Item item : store.itemsAfter(log, log.broadcastUpTo)) {
+                if (!isSmall) break;
+                isSmall = item.requireEntry().isSmall();
+            }
             backlogs.add(backlog);
             log.broadcastUpTo = log.maxVersion;
         }

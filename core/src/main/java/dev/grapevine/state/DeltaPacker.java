@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /**
@@ -35,15 +34,7 @@ final class DeltaPacker {
     /** An origin whose updates above {@code from} a peer lacks. */
     record Backlog(OriginLog log, long from, int pending) {
         Backlog(OriginLog log, long from) {
-            this(log, from, pending(log, from));
-        }
-
-        private static int pending(OriginLog log, long from) {
-            int count = 0;
-            for (var slots = log.slotsAfter(from).keySet().iterator();
-                    slots.hasNext() && count < MAX_BACKLOG_COUNT;
-                    count++) slots.next();
-            return count;
+            this(log, from, log.countAfter(from, MAX_BACKLOG_COUNT));
         }
     }
 
@@ -101,11 +92,11 @@ final class DeltaPacker {
         long previousVersion = from;
         int itemsUpToClock = 0;
         begin(log, from);
-        for (Map.Entry<Long, StateKey> slot : log.slotsAfter(from).entrySet()) {
-            long version = slot.getKey();
+        for (Segment.Item item : store.itemsAfter(log, from)) {
+            long version = item.version();
             int start = out.position();
             int origins = out.internedCount();
-            Entry entry = put(log.origin, slot.getValue(), version, previousVersion);
+            put(log.origin, item, previousVersion);
             if (out.position() - start > remainingBytes && !(isEmpty && packed.isEmpty())) {
                 out.truncate(start, origins);
                 end(log, from, version - 1, itemsUpToClock);
@@ -120,10 +111,10 @@ final class DeltaPacker {
                 itemsUpToClock = 0;
                 begin(log, from);
                 start = out.position();
-                entry = put(log.origin, slot.getValue(), version, from);
+                put(log.origin, item, from);
             }
             remainingBytes -= out.position() - start;
-            if (entry.context().size() > 1) sent.add(slot.getValue());
+            if (item.requireEntry().context().size() > 1) sent.add(item.key());
             if (version <= log.maxVersion) itemsUpToClock++;
             isEmpty = false;
             previousVersion = version;
@@ -132,10 +123,9 @@ final class DeltaPacker {
         return true;
     }
 
-    private Entry put(Origin origin, StateKey key, long version, long previousVersion) {
-        Entry entry = store.getMerged(key);
-        new Segment.Item(version, key, sent.contains(key) ? null : entry).visitFields(out, origin, previousVersion);
-        return entry;
+    private void put(Origin origin, Segment.Item item, long previousVersion) {
+        Segment.Item written = sent.contains(item.key()) ? new Segment.Item(item.version(), item.key(), null) : item;
+        written.visitFields(out, origin, previousVersion);
     }
 
     /**

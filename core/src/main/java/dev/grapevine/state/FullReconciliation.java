@@ -38,8 +38,6 @@ final class FullReconciliation {
     private static final int MAX_RESPONDER_SESSIONS = 64;
     private static final int MAX_BACKOFF_SHIFT = 6;
     private static final int MAX_TIMEOUT_SHIFT = 3;
-    private static final int INDEX_BATCH = 2_000;
-    private static final long INDEX_INTERVAL_NANOS = 1_000_000;
 
     private static final class InitiatorSession {
         final Address peer;
@@ -80,9 +78,7 @@ final class FullReconciliation {
     private final StateReplica replica;
     private final StateStore store;
     private final long timeoutNanos;
-    private final IdMap<StateKey> ids = new IdMap<>();
-    private @Nullable StateKey firstUnindexedKey; // restored entries from this key on are not indexed yet
-    private long nextIndexNanos; // when to index the next batch
+    private final IdMap ids;
     private final Reconciler reconciler;
     private final LinkedHashMap<SessionKey, ResponderSession> responderSessions = new LinkedHashMap<>(); // in turn
     private @Nullable InitiatorSession initiatorSession;
@@ -93,39 +89,14 @@ final class FullReconciliation {
     FullReconciliation(StateReplica replica) {
         this.replica = replica;
         store = replica.store;
+        ids = store.ids;
         StateSettings settings = replica.settings;
         timeoutNanos = 4 * settings.intervalNanos() + (long) (CHUNK_BYTES * 1e9 / settings.bytesPerSecond());
         reconciler = new Reconciler(ids, timeoutNanos, replica.random);
-        onRestored();
     }
 
-    /**
-     * Starts indexing the entries loaded from disk. Ids, hashes and slots are built incrementally, before a peer needs
-     * them.
-     */
-    void onRestored() {
-        store.pending.forEach((key, entry) -> ids.put(entry.id(key), key));
-        firstUnindexedKey = store.entries().isEmpty() ? null : store.entries().firstKey();
-        nextIndexNanos = replica.nowNanos + INDEX_INTERVAL_NANOS;
-    }
-
-    private void index(int limit) {
-        int remaining = limit;
-        for (StateKey key = firstUnindexedKey;
-                key != null;
-                key = store.entries().higherKey(key)) {
-            firstUnindexedKey = key;
-            if (remaining-- == 0) return;
-            Entry entry = store.getMerged(key);
-            if (!entry.equals(Entry.ABSENT)) ids.put(entry.id(key), key);
-        }
-        firstUnindexedKey = null;
-    }
-
-    /** Updates the ids and the running sessions after an entry changed. */
-    void onReplaced(StateKey key, Entry before, Entry after) {
-        if (!before.equals(Entry.ABSENT)) ids.remove(before.id(key));
-        if (!after.equals(Entry.ABSENT)) ids.put(after.id(key), key);
+    /** Updates the running sessions after an entry changed. */
+    void onReplaced(StateKey key) {
         if (initiatorSession != null && !isMerging) initiatorSession.changed.add(key);
         for (ResponderSession session : responderSessions.values())
             if (session.completed == null && session.changed.size() <= MAX_CHANGED_KEYS) session.changed.add(key);
@@ -143,7 +114,6 @@ final class FullReconciliation {
         if (initiatorSession != null
                 || replica.nowNanos < notBeforeNanos
                 || replica.budget.available(replica.nowNanos) <= 0) return;
-        index(Integer.MAX_VALUE);
         initiatorSession = new InitiatorSession(peer);
 
         perform(reconciler.start(peer, replica.nowNanos));
@@ -369,25 +339,16 @@ final class FullReconciliation {
     // ---- both roles ----
 
     void onMessage(Address from, ReconcileMessage message) {
-        index(Integer.MAX_VALUE);
-
         perform(reconciler.onMessage(from, message, replica.nowNanos));
     }
 
     long nextDeadlineNanos() {
-        if (firstUnindexedKey != null) return nextIndexNanos;
         return Math.min(
                 reconciler.nextDeadlineNanos(),
                 initiatorSession == null ? Long.MAX_VALUE : initiatorSession.deadlineNanos);
     }
 
     void tick() {
-        if (firstUnindexedKey != null && replica.nowNanos >= nextIndexNanos) {
-            index(INDEX_BATCH);
-            store.visible.hash(INDEX_BATCH);
-            for (OriginLog log : store.logs.all()) log.index(INDEX_BATCH);
-            nextIndexNanos = replica.nowNanos + INDEX_INTERVAL_NANOS;
-        }
         perform(reconciler.tick(replica.nowNanos));
         InitiatorSession session = initiatorSession;
         // If entries arrived, less will differ next time.
@@ -409,7 +370,7 @@ final class FullReconciliation {
 
     private List<StateKey> keys(long[] entryIds) {
         return Arrays.stream(entryIds)
-                .mapToObj(ids::get)
+                .mapToObj(store::keyOfId)
                 .filter(Objects::nonNull)
                 .toList();
     }

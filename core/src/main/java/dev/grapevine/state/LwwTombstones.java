@@ -25,7 +25,7 @@ final class LwwTombstones {
     LwwTombstones(StateReplica replica) {
         this.replica = replica;
         graceNanos = GRACE_NANOS + Math.floorMod(replica.nodeStateOrigin.hash(), GRACE_NANOS);
-        replica.store.entries().forEach(this::onReplaced);
+        replica.store.forEach(this::onReplaced);
     }
 
     void onReplaced(StateKey key, Entry after) {

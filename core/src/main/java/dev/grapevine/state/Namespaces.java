@@ -2,6 +2,8 @@ package dev.grapevine.state;
 
 import dev.grapevine.wire.Wire;
 import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
 
 /**
  * Builds the namespace of a collection in {@link StateKey}: its name prefixed with a letter for its type, so that types
@@ -29,8 +31,8 @@ public final class Namespaces {
         return "c" + check(name);
     }
 
-    static NavigableMap<StateKey, Entry> allCounters(StateStore store) {
-        return store.entries().subMap(StateKey.shared("c", ""), true, StateKey.shared("d", ""), false);
+    static boolean isCounter(String namespace) {
+        return namespace.startsWith("c");
     }
 
     /** Returns the namespace of an OR-set. */
@@ -38,15 +40,19 @@ public final class Namespaces {
         return "s" + check(name);
     }
 
-    /** Returns a view of a collection's entries, including tombstones. */
-    public static NavigableMap<StateKey, Entry> entriesOf(StateStore store, String namespace) {
-        return store.entries()
-                .subMap(new StateKey("", namespace, ""), true, new StateKey("", namespace + '\0', ""), false);
+    /**
+     * Visits a collection's entries, including tombstones. On another thread than the machine's this is no snapshot: a
+     * key that is added or removed meanwhile may be missed, or visited twice.
+     */
+    public static void forEachEntry(StateStore store, String namespace, BiConsumer<StateKey, Entry> action) {
+        store.visible.table.forEachInPartitionOf(StateKey.shared(namespace, ""), action);
     }
 
-    /** Returns a view of a node's state, including tombstones. */
+    /** Returns a sorted copy of a node's state, including tombstones, with the consistency of {@link #forEachEntry}. */
     public static NavigableMap<StateKey, Entry> nodeStateOf(StateStore store, String owner) {
-        return store.entries().subMap(new StateKey(owner, "", ""), true, new StateKey(owner + '\0', "", ""), false);
+        NavigableMap<StateKey, Entry> entries = new TreeMap<>();
+        store.visible.table.forEachInPartitionOf(StateKey.nodeState(owner, ""), entries::put);
+        return entries;
     }
 
     private static String check(String name) {

@@ -2,7 +2,6 @@ package dev.grapevine.state;
 
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -22,11 +21,9 @@ import java.util.function.Predicate;
  */
 final class OriginLog {
     private static final int MAX_BUFFERED_RANGES = 64;
-    private static final int MAX_DESCRIBED_KEYS = 10;
 
     final Origin origin;
-    private final TreeMap<Long, StateKey> slots = new TreeMap<>();
-    private final List<Map.Entry<StateKey, Entry>> restored = new ArrayList<>(); // loaded from disk; indexed lazily
+    private final VersionIndex slots = new VersionIndex();
     // Allocated lazily, because most logs never need these two maps.
     // Keys waiting for a large value, each with the value of "complete" when it began to wait.
     private NavigableMap<StateKey, Long> heldKeys = Collections.emptyNavigableMap();
@@ -50,19 +47,6 @@ final class OriginLog {
 
     OriginLog(Origin origin) {
         this.origin = origin;
-    }
-
-    private TreeMap<Long, StateKey> slots() {
-        index(Integer.MAX_VALUE);
-        return slots;
-    }
-
-    /** Indexes up to {@code limit} entries that were loaded from disk. */
-    void index(int limit) {
-        for (int remaining = Math.min(limit, restored.size()); remaining > 0; remaining--) {
-            Map.Entry<StateKey, Entry> item = restored.removeLast();
-            slots.put(item.getValue().context().get(origin), item.getKey());
-        }
     }
 
     /** Returns the version up to which every update is visible or was overwritten. */
@@ -97,29 +81,20 @@ final class OriginLog {
     }
 
     /** Returns the slots above {@code from}, including those above {@code maxVersion}. */
-    NavigableMap<Long, StateKey> slotsAfter(long from) {
-        return slots().tailMap(from, false);
+    VersionIndex.Cursor slotsAfter(long from) {
+        return slots.after(from);
     }
 
-    /** Names the first few keys that were written after version {@code from}, and counts the rest. */
-    String describeKeysAfter(long from) {
-        Collection<StateKey> keys = slotsAfter(from).values();
-        List<String> shown = keys.stream()
-                .limit(MAX_DESCRIBED_KEYS)
-                .map(key -> key.namespace().substring(1) + "/" + key.name()) // without the type prefix
-                .toList();
-        if (shown.isEmpty()) return "deletes";
-        return String.join(", ", shown)
-                + (keys.size() > shown.size() ? " and " + (keys.size() - shown.size()) + " more" : "");
-    }
-
-    Collection<StateKey> keys() {
-        return slots().values();
+    /** Counts the slots above {@code from}, up to {@code limit}. */
+    int countAfter(long from, int limit) {
+        int count = 0;
+        for (VersionIndex.Cursor slot = slots.after(from); count < limit && slot.next(); ) count++;
+        return count;
     }
 
     /** Returns the newest version of any key, 0 for none. */
     long lastVersion() {
-        return slots().isEmpty() ? 0 : slots.lastKey();
+        return slots.lastVersion();
     }
 
     boolean isStored() {
@@ -149,12 +124,7 @@ final class OriginLog {
 
     /** Returns whether the log is retired: its process has ended, and all its values were overwritten. */
     boolean isRetired() {
-        return ended
-                && origin.shared()
-                && slots.isEmpty()
-                && restored.isEmpty()
-                && heldKeys.isEmpty()
-                && complete == maxVersion;
+        return ended && origin.shared() && slots.isEmpty() && heldKeys.isEmpty() && complete == maxVersion;
     }
 
     /** Returns whether the log has anything to offer to peers. */
@@ -165,7 +135,8 @@ final class OriginLog {
     /** Advances {@code maxVersion} to {@code to}. The log has no gaps once it reaches {@code required}. */
     void advance(long to, long required) {
         if (to <= maxVersion) return;
-        for (long slot : slots().subMap(maxVersion, false, to, true).keySet()) outOfOrderHash ^= Hash.mix(slot);
+        for (VersionIndex.Cursor slot = slots.after(maxVersion); slot.next() && slot.version() <= to; )
+            outOfOrderHash ^= Hash.mix(slot.version());
         maxVersion = to;
         requiredVersion = Math.max(requiredVersion, required);
         if (maxVersion >= requiredVersion) complete = maxVersion;
@@ -190,17 +161,10 @@ final class OriginLog {
         complete = Math.max(complete, version);
     }
 
-    /** Adds the slot of an entry loaded from disk, whose key has none yet. */
-    void add(Map.Entry<StateKey, Entry> item, long version) {
-        if (version > maxVersion) move(item.getKey(), 0, version);
-        else restored.add(item);
-    }
-
     /** Moves a key's slot from version {@code old} to {@code version}; 0 stands for none. */
-    void move(StateKey key, long old, long version) {
-        if (old > 0 && slots().remove(old) != null && old > maxVersion) outOfOrderHash ^= Hash.mix(old);
-        if (version > 0 && slots().put(version, key) == null && version > maxVersion)
-            outOfOrderHash ^= Hash.mix(version);
+    void move(long rowId, long old, long version) {
+        if (old > 0 && slots.remove(old) && old > maxVersion) outOfOrderHash ^= Hash.mix(old);
+        if (version > 0 && slots.put(version, rowId) && version > maxVersion) outOfOrderHash ^= Hash.mix(version);
     }
 
     /** Returns this log's contribution to the registry's hash. */
@@ -215,7 +179,9 @@ final class OriginLog {
 
     @Override
     public String toString() {
+        List<Long> versions = new ArrayList<>();
+        for (VersionIndex.Cursor slot = slots.after(0); slot.next(); ) versions.add(slot.version());
         return origin + " maxVersion " + maxVersion + " required " + requiredVersion + " complete " + complete
-                + " collected " + collected + " slots " + slots() + " held " + heldKeys;
+                + " collected " + collected + " slots " + versions + " held " + heldKeys;
     }
 }

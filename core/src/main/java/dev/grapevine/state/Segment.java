@@ -4,6 +4,7 @@ import dev.grapevine.wire.Fields;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,11 @@ public record Segment(Origin origin, long from, long to, long requiredVersion, l
      */
     public record Item(long version, StateKey key, @Nullable Entry entry) {
         private static final Item END = new Item(0, StateKey.PROTOTYPE, Entry.ABSENT);
+
+        /** Returns the entry of an item that has one, such as those of {@link StateStore#itemsAfter}. */
+        Entry requireEntry() {
+            return Objects.requireNonNull(entry);
+        }
 
         /**
          * Visits an update of {@code writer} that follows {@code previousVersion}; returns null at the end of the

@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +77,10 @@ final class StatePersister {
                 records.add(new StorageRecord(StorageCodec.key(id), value.bytes()));
         }
         changedContents.clear();
-        for (StateKey key : changed) records.add(recordOf(key).get());
+        for (StateKey key : changed) {
+            Entry merged = store.getMerged(key);
+            records.add(recordOf(key, merged, store.pending.containsKey(key) ? store.visible.table.get(key) : merged));
+        }
         dirtyLogs.removeIf(log -> {
             if (!log.origin.shared() || log.isStored()) return true;
             // The disk keeps the unpruned vectors until one of their entries changes.
@@ -90,39 +95,35 @@ final class StatePersister {
         return records.isEmpty() ? null : new StateEvent.Persist(records);
     }
 
-    /** Returns a full snapshot of the records. Other threads may call the suppliers, which do the encoding. */
-    List<Supplier<StorageRecord>> snapshot() {
-        List<Supplier<StorageRecord>> records = new ArrayList<>();
+    /** Returns a full snapshot of the records. Another thread may consume the stream, which does the encoding. */
+    Stream<StorageRecord> snapshot() {
+        List<StorageRecord> others = new ArrayList<>();
         for (ContentId id : store.largeValues.ids()) {
             Value value = store.largeValues.get(id);
             if (value != null && store.largeValues.isShared(id))
-                records.add(() -> new StorageRecord(StorageCodec.key(id), value.bytes()));
+                others.add(new StorageRecord(StorageCodec.key(id), value.bytes()));
         }
-        for (StateKey key : store.entries().keySet()) if (isPersistent(key)) records.add(recordOf(key));
-        for (StateKey key : store.pending.keySet())
-            if (isPersistent(key) && !store.entries().containsKey(key)) records.add(recordOf(key));
         for (OriginLog log : store.logs.allIncludingArchived())
-            if (log.origin.shared() && log.complete > 0) {
-                StorageRecord progress = new StorageRecord(StorageCodec.key(log.origin), StorageCodec.progress(log));
-                records.add(() -> progress);
-            }
-        return records;
+            if (log.origin.shared() && log.complete > 0)
+                others.add(new StorageRecord(StorageCodec.key(log.origin), StorageCodec.progress(log)));
+        Map<StateKey, Entry> pending = new TreeMap<>(store.pending);
+        Stream<StorageRecord> entries = store.visible
+                .table
+                .snapshot()
+                .filter(row -> isPersistent(row.key()))
+                .map(row -> recordOf(row.key(), pending.getOrDefault(row.key(), row.entry()), row.entry()));
+        return Stream.concat(entries, others.stream());
     }
 
     private boolean isPersistent(StateKey key) {
         return key.isShared() || key.owner().equals(self);
     }
 
-    private Supplier<StorageRecord> recordOf(StateKey key) {
-        Entry merged = store.getMerged(key);
-        Entry visible = store.entries().getOrDefault(key, Entry.ABSENT);
-        return () -> {
-            byte[] value = null;
-            if (key.isShared() && !merged.equals(Entry.ABSENT))
-                value = StorageCodec.value(new Saved(key, merged, visible));
-            else if (!key.isShared() && merged.hasValue())
-                value = merged.latest().value().bytes();
-            return new StorageRecord(StorageCodec.key(key), value);
-        };
+    private static StorageRecord recordOf(StateKey key, Entry merged, Entry visible) {
+        byte[] value = null;
+        if (key.isShared() && !merged.equals(Entry.ABSENT)) value = StorageCodec.value(new Saved(key, merged, visible));
+        else if (!key.isShared() && merged.hasValue())
+            value = merged.latest().value().bytes();
+        return new StorageRecord(StorageCodec.key(key), value);
     }
 }

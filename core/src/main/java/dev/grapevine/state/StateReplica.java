@@ -33,8 +33,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,9 +110,11 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
      * @param name of this node
      * @param generation of its process
      * @param random exclusive to this node
+     * @param hashSecret a random number that peers cannot guess, so that they cannot choose keys that collide in this
+     *     node's hash tables. It affects only speed
      */
-    public StateReplica(String name, long generation, StateSettings settings, RandomGenerator random) {
-        this(name, generation, settings, random, new StateStore());
+    public StateReplica(String name, long generation, StateSettings settings, RandomGenerator random, long hashSecret) {
+        this(name, generation, settings, random, new StateStore(TombstoneCollector.SPARE_ORIGINS, hashSecret));
     }
 
     /** Creates a replica that takes ownership of {@code store}, the state of an earlier process of this node. */
@@ -144,15 +146,15 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     /**
-     * Returns a snapshot that is equivalent to all {@link StateEvent.Persist} events so far, for log compaction. Other
-     * threads may call the suppliers.
+     * Returns a snapshot that is equivalent to all {@link StateEvent.Persist} events so far, for log compaction. Another
+     * thread may consume it.
      */
-    public List<Supplier<StorageRecord>> persistentRecords() {
-        return persister == null ? List.of() : persister.snapshot();
+    public Stream<StorageRecord> persistentRecords() {
+        return persister == null ? Stream.empty() : persister.snapshot();
     }
 
     private void onReplaced(StateKey key, Entry before, Entry after) {
-        reconciliation.onReplaced(key, before, after);
+        reconciliation.onReplaced(key);
         lwwTombstones.onReplaced(key, after);
         if (persister != null) persister.onReplaced(key, before, after);
     }
@@ -248,17 +250,16 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     private void restore(StateCommand.Restore batch) {
-        if (!store.entries().isEmpty() || !store.pending.isEmpty())
+        if (!store.visible.table.isEmpty())
             throw new IllegalArgumentException("state can only be restored into an empty store");
         StateLoader activeLoader = loader == null ? new StateLoader(nodeStateOrigin.node()) : loader;
         loader = batch.more() ? activeLoader : null;
         activeLoader.add(batch.items(), batch.intact());
         if (batch.more()) return;
-        // All of it is already persisted, and the reconciliation ids are built later.
+        // All of it is already persisted.
         store.listener = (key, before, after) -> lwwTombstones.onReplaced(key, after);
         activeLoader.fill(store, nodeStateOrigin);
         store.listener = this::onReplaced;
-        reconciliation.onRestored();
         if (persister != null) persister.onRestored(activeLoader);
         store.logs.archiveRetired(nowNanos, 0); // the process may not run long enough to do it later
         stability.collectUpTo(VersionVector.EMPTY);
@@ -595,7 +596,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     @Override
     public String describe(SequenceRange range) {
         OriginLog log = store.logs.get(range.source());
-        return "writes to replicated state: " + (log == null ? "" : log.describeKeysAfter(range.first() - 1));
+        return "writes to replicated state: " + (log == null ? "" : store.describeKeysAfter(log, range.first() - 1));
     }
 
     @Override

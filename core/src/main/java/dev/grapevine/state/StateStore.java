@@ -1,16 +1,19 @@
 package dev.grapevine.state;
 
 import dev.grapevine.state.Snapshot.Saved;
+import dev.grapevine.state.reconcile.IdMap;
 import dev.grapevine.transfer.ContentId;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -31,10 +34,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Entries with equal version vectors have equal values. A stale copy that also carries a new write, from a node that
  * was unreachable, would break that: the store ignores its old value, but the tombstone that explains why was
  * collected. So the store repeats the delete ({@link #repeatDeletes}).
+ *
+ * <p>Any thread may call {@link #get}, {@link #size} and the reads in {@link Namespaces} and {@link CounterState#value}
+ * while the machine runs. They see each key's changes in order, and every change that happened-before the call, which
+ * includes those of all effects that were performed. Everything else belongs to the machine's thread.
  */
 public final class StateStore {
 
-    final VisibleEntries visible = new VisibleEntries();
+    private static final int MAX_DESCRIBED_KEYS = 10;
+
+    final VisibleEntries visible;
+    final IdMap ids; // the row id of each merged entry, by its id for set reconciliation
     final OriginLogRegistry logs = new OriginLogRegistry();
     final LargeValueStore largeValues = new LargeValueStore();
     final TreeMap<StateKey, Entry> pending =
@@ -57,6 +67,12 @@ public final class StateStore {
     }
 
     StateStore(int spareOrigins) {
+        this(spareOrigins, 0);
+    }
+
+    StateStore(int spareOrigins, long hashSecret) {
+        visible = new VisibleEntries(hashSecret, pending::containsKey);
+        ids = new IdMap(hashSecret);
         collector = new TombstoneCollector(this, spareOrigins);
     }
 
@@ -64,12 +80,20 @@ public final class StateStore {
 
     /** Returns the visible entry of a key, including a tombstone; null if there is none. */
     public @Nullable Entry get(StateKey key) {
-        return visible.entries.get(key);
+        Entry entry = visible.table.get(key);
+        return entry.equals(Entry.ABSENT) ? null : entry;
     }
 
-    /** Returns all visible entries by key, including tombstones; a view. */
+    /** Returns a sorted copy of all visible entries, including tombstones. It is slow and large: for inspection. */
     public NavigableMap<StateKey, Entry> entries() {
-        return Collections.unmodifiableNavigableMap(visible.entries);
+        NavigableMap<StateKey, Entry> entries = new TreeMap<>();
+        forEach(entries::put);
+        return entries;
+    }
+
+    /** Visits all visible entries, including tombstones, in an order that depends only on the store's history. */
+    public void forEach(BiConsumer<StateKey, Entry> action) {
+        visible.table.forEach(namespace -> true, action);
     }
 
     /** Returns the number of keys with a value. */
@@ -115,6 +139,58 @@ public final class StateStore {
         return waiting == null ? visible.get(key) : waiting;
     }
 
+    /** Returns the key whose merged entry has this id; null if there is none. */
+    @Nullable
+    StateKey keyOfId(long id) {
+        long rowId = ids.get(id);
+        return rowId == IdMap.NONE ? null : visible.table.key(rowId);
+    }
+
+    /**
+     * Returns the slots of a log above {@code from} in ascending order, each with its key's merged entry. The store
+     * must not change during an iteration.
+     */
+    Iterable<Segment.Item> itemsAfter(OriginLog log, long from) {
+        return () -> new Iterator<>() {
+            private final VersionIndex.Cursor slot = log.slotsAfter(from);
+            private boolean hasNext = slot.next();
+
+            @Override
+            public boolean hasNext() {
+                return hasNext;
+            }
+
+            @Override
+            public Segment.Item next() {
+                if (!hasNext) throw new NoSuchElementException();
+                StateKey key = visible.table.key(slot.rowId());
+                Entry waiting = pending.get(key);
+                Entry merged = waiting == null ? visible.table.entry(slot.rowId()) : waiting;
+                Segment.Item item = new Segment.Item(slot.version(), key, merged);
+                hasNext = slot.next();
+                return item;
+            }
+        };
+    }
+
+    /** Returns the first keys that have a slot above {@code from} in a log. */
+    private List<StateKey> keysAfter(OriginLog log, long from, int limit) {
+        List<StateKey> keys = new ArrayList<>();
+        for (VersionIndex.Cursor slot = log.slotsAfter(from); keys.size() < limit && slot.next(); )
+            keys.add(visible.table.key(slot.rowId()));
+        return keys;
+    }
+
+    /** Names the first few keys that an origin wrote after version {@code from}, and counts the rest. */
+    String describeKeysAfter(OriginLog log, long from) {
+        List<String> shown = keysAfter(log, from, MAX_DESCRIBED_KEYS).stream()
+                .map(key -> key.namespace().substring(1) + "/" + key.name()) // without the type prefix
+                .toList();
+        if (shown.isEmpty()) return "deletes";
+        int more = log.countAfter(from, Integer.MAX_VALUE) - shown.size();
+        return String.join(", ", shown) + (more > 0 ? " and " + more + " more" : "");
+    }
+
     private boolean isCompleted(Origin origin, long version) {
         OriginLog log = logs.get(origin);
         return log != null && log.complete >= version;
@@ -139,7 +215,7 @@ public final class StateStore {
         long before = log.maxVersion;
         log.markComplete(before + nodeState.size());
         log.requiredVersion = log.maxVersion;
-        nodeState.sort((first, second) -> first.getKey().compareTo(second.getKey())); // usually already sorted
+        nodeState.sort(Map.Entry.comparingByKey());
         List<Saved> numbered = new ArrayList<>(nodeState.size());
         nodeState.forEach(item -> {
             Entry entry =
@@ -197,7 +273,7 @@ public final class StateStore {
     void renumber(Origin oldOrigin, Origin localOrigin) {
         OriginLog log = logs.get(oldOrigin);
         if (log == null) return;
-        for (StateKey key : List.copyOf(log.keys())) {
+        for (StateKey key : keysAfter(log, 0, Integer.MAX_VALUE)) {
             long next = nextVersion(localOrigin);
             write(localOrigin, key, entry -> entry.renumbered(oldOrigin, localOrigin, next));
         }
@@ -214,7 +290,7 @@ public final class StateStore {
 
     private long write(Origin localOrigin, StateKey key, UnaryOperator<Entry> change) {
         Entry before = getMerged(key);
-        Entry current = visible.get(key);
+        Entry current = pending.containsKey(key) ? visible.get(key) : before;
         Entry after = change.apply(before);
         replace(key, before, after);
         OriginLog log = logs.of(localOrigin);
@@ -284,21 +360,28 @@ public final class StateStore {
         largeValues.onReplaced(key, before, after);
         boolean isComplete = after.isComplete();
         visible.markCurrent(key);
+        long rowId = visible.table.reserve(key);
+        replaceId(rowId, key, before, after);
         VersionVector vector = after.context();
         for (int i = 0; i < vector.size(); i++) {
             long old = before.context().get(vector.origin(i));
             if (old == vector.version(i)) continue;
             OriginLog log = logs.of(vector.origin(i));
             if (!isComplete) log.hold(key);
-            log.move(key, old, vector.version(i));
+            log.move(rowId, old, vector.version(i));
             logs.onLogChanged(log);
         }
         collector.onChanged(key, after);
-        if (isComplete && !pending.containsKey(key)) visible.put(key, after);
+        if (isComplete && !pending.containsKey(key)) visible.put(rowId, key, after);
         else pending.put(key, after);
         listener.onReplaced(key, before, after);
         if (isComplete) makeVisibleIfComplete(key, after);
         else lostValues.update(key, before);
+    }
+
+    private void replaceId(long rowId, StateKey key, Entry before, Entry after) {
+        if (!before.equals(Entry.ABSENT)) ids.remove(before.id(key));
+        if (!after.equals(Entry.ABSENT)) ids.put(after.id(key), rowId);
     }
 
     /** Stores the bytes of a large value and makes the entries that waited for it visible. */
@@ -325,19 +408,21 @@ public final class StateStore {
 
     /** Prunes a key's version vector to that of {@code after}, or drops the entry for {@link Entry#ABSENT}. */
     void collect(StateKey key, Entry before, Entry after) {
+        long rowId = visible.table.reserve(key);
         VersionVector vector = before.context();
         for (int i = 0; i < vector.size(); i++) {
             OriginLog log = logs.get(vector.origin(i));
             if (log == null) continue;
-            log.move(key, vector.version(i), after.context().get(log.origin));
+            log.move(rowId, vector.version(i), after.context().get(log.origin));
             log.collected = Math.max(log.collected, vector.version(i));
             logs.onLogChanged(log);
         }
-        collectMerged(key, before, after);
-        visible.put(key, after);
+        collectMerged(rowId, key, before, after);
+        visible.put(rowId, key, after);
     }
 
-    private void collectMerged(StateKey key, Entry before, Entry after) {
+    private void collectMerged(long rowId, StateKey key, Entry before, Entry after) {
+        replaceId(rowId, key, before, after);
         largeValues.onReplaced(key, before, after);
         collector.onChanged(key, after);
         if (pending.remove(key) != null) logs.release(key);
@@ -351,8 +436,8 @@ public final class StateStore {
     void detach(Origin origin) {
         OriginLog log = logs.remove(origin);
         if (log == null) return;
-        for (StateKey key : new TreeSet<>(log.keys())) {
-            collectMerged(key, getMerged(key), Entry.ABSENT);
+        for (StateKey key : new TreeSet<>(keysAfter(log, 0, Integer.MAX_VALUE))) {
+            collectMerged(visible.table.reserve(key), key, getMerged(key), Entry.ABSENT);
             visible.inherit(key);
         }
     }

@@ -52,7 +52,8 @@ final class TombstoneCollector {
     void onMembersChanged(ReplicaMembers members) {
         for (OriginLog log :
                 store.logs.updateEnded(members.writers(), origin -> origin.shared() && members.hasEnded(origin)))
-            for (StateKey key : log.keys()) if (isCollectable(store.getMerged(key))) candidates.add(key);
+            for (Segment.Item item : store.itemsAfter(log, 0))
+                if (isCollectable(item.requireEntry())) candidates.add(item.key());
     }
 
     /**

@@ -21,7 +21,8 @@ public final class VersionVector implements Recordable {
     private final Origin[] origins; // ascending
     private final long[] versions;
 
-    private VersionVector(Origin[] origins, long[] versions) {
+    /** Takes ownership of the arrays. The origins must be in ascending order. */
+    VersionVector(Origin[] origins, long[] versions) {
         this.origins = origins;
         this.versions = versions;
     }
@@ -102,9 +103,14 @@ public final class VersionVector implements Recordable {
         return versions[index];
     }
 
+    /** Returns the index of {@code origin}; negative if it is not listed. */
+    int indexOf(Origin origin) {
+        return Arrays.binarySearch(origins, origin);
+    }
+
     /** Returns the newest version seen of {@code origin}, 0 if none. */
     public long get(Origin origin) {
-        int index = Arrays.binarySearch(origins, origin);
+        int index = indexOf(origin);
         return index < 0 ? 0 : versions[index];
     }
 
@@ -142,6 +148,7 @@ public final class VersionVector implements Recordable {
 
     /** Returns the pointwise maximum of two vectors. */
     public VersionVector join(VersionVector other) {
+        if (size() == 0) return other;
         VersionVector joined = this;
         for (int i = 0; i < other.size(); i++) joined = joined.with(other.origins[i], other.versions[i]);
         return joined;

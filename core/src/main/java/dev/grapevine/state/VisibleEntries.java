@@ -3,21 +3,27 @@ package dev.grapevine.state;
 import dev.grapevine.state.StateEvent.Changed;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The entries that readers see. A key keeps its previous values until the bytes of new large values arrive, and a
  * restarted node's state stays until its new process has rewritten it.
+ *
+ * <p>Any thread may call {@link #size} and the methods of {@link #table} that allow it.
  */
 final class VisibleEntries {
-    final TreeMap<StateKey, Entry> entries = new TreeMap<>();
+    final EntryTable table; // a pending key has a row even if nothing of it is visible
     final List<Changed> changes = new ArrayList<>(); // not published yet
+    private final Predicate<StateKey> isPending;
     private final TreeSet<StateKey> inherited = new TreeSet<>(); // node state of ended processes
-    private List<Map.Entry<StateKey, Entry>> unhashed = List.of(); // loaded from disk
-    private long contentHash; // excludes the unhashed entries
-    private int keysWithValue;
+    private long contentHash;
+    private volatile int keysWithValue;
+
+    VisibleEntries(long hashSecret, Predicate<StateKey> isPending) {
+        this.table = new EntryTable(hashSecret);
+        this.isPending = isPending;
+    }
 
     /** Returns the number of keys with a value. */
     int size() {
@@ -25,21 +31,12 @@ final class VisibleEntries {
     }
 
     long contentHash() {
-        hash(Integer.MAX_VALUE);
         return contentHash;
-    }
-
-    /** Hashes up to {@code limit} entries that were loaded from disk. */
-    void hash(int limit) {
-        for (int remaining = Math.min(limit, unhashed.size()); remaining > 0; remaining--) {
-            Map.Entry<StateKey, Entry> item = unhashed.removeLast();
-            contentHash ^= item.getValue().contentHash(item.getKey());
-        }
     }
 
     /** Returns the visible entry, unless it belongs to an ended process; {@link Entry#ABSENT} for none. */
     Entry get(StateKey key) {
-        return isInherited(key) ? Entry.ABSENT : entries.getOrDefault(key, Entry.ABSENT);
+        return isInherited(key) ? Entry.ABSENT : table.get(key);
     }
 
     boolean hasInherited() {
@@ -51,23 +48,19 @@ final class VisibleEntries {
     }
 
     void put(StateKey key, Entry after) {
-        Entry before = after.equals(Entry.ABSENT) ? entries.remove(key) : entries.put(key, after);
-        if (before == null) before = Entry.ABSENT;
-        if (before.hasValue() != after.hasValue()) keysWithValue += after.hasValue() ? 1 : -1;
+        put(table.reserve(key), key, after);
+    }
+
+    /** Like {@link #put(StateKey, Entry)}, for a caller that has the key's row id. */
+    void put(long rowId, StateKey key, Entry after) {
+        Entry before = table.entry(rowId);
+        if (after.equals(Entry.ABSENT) && !isPending.test(key)) table.remove(rowId, key);
+        else table.set(rowId, key, after);
+        if (before.hasValue() != after.hasValue())
+            keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
         if (before.siblings().equals(after.siblings())) return;
         contentHash ^= before.contentHash(key) ^ after.contentHash(key);
         changes.add(new Changed(key, before, after));
-    }
-
-    /** Bulk-loads new entries, which must be sorted by key. */
-    void fill(List<Map.Entry<StateKey, Entry>> loaded) {
-        TreeMap<StateKey, Entry> existing = new TreeMap<>(entries);
-        entries.clear();
-        entries.putAll(new PresortedMap<>(loaded));
-        entries.putAll(existing);
-        loaded.forEach(entry -> keysWithValue += entry.getValue().hasValue() ? 1 : 0);
-        contentHash();
-        unhashed = loaded;
     }
 
     /**
@@ -75,7 +68,7 @@ final class VisibleEntries {
      * expired}.
      */
     void inherit(StateKey key) {
-        if (entries.getOrDefault(key, Entry.ABSENT).hasValue()) inherited.add(key);
+        if (table.get(key).hasValue()) inherited.add(key);
         else put(key, Entry.ABSENT);
     }
 

@@ -1,6 +1,8 @@
 package dev.grapevine.state;
 
 import dev.grapevine.state.Snapshot.Saved;
+import dev.grapevine.transfer.ContentId;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -12,12 +14,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Snapshots and deep copies of a store, for tests. */
 final class Stores {
-    private static final Set<Class<?>> COMPONENT_TYPES =
-            Set.of(VisibleEntries.class, OriginLogRegistry.class, LargeValueStore.class, TombstoneCollector.class);
+    private static final Set<Class<?>> IMMUTABLE_TYPES = Set.of(
+            Origin.class, StateKey.class, Entry.class, KeyedEntry.class, Value.class, ContentId.class, byte[].class);
     private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
+
+    private static final Map<Class<?>, Constructor<?>> CONSTRUCTORS = new ConcurrentHashMap<>();
 
     private Stores() {}
 
@@ -38,37 +43,95 @@ final class Stores {
 
     /** Returns an independent deep copy without listeners. */
     static StateStore copy(StateStore store, int spareOrigins) {
-        store.contentHash(); // finishes lazy hashing
         StateStore copy = new StateStore(spareOrigins);
         Map<Object, Object> copies = new IdentityHashMap<>();
-        for (OriginLog log : store.logs.all()) copies.put(log, new OriginLog(log.origin));
         try {
-            for (OriginLog log : store.logs.all()) copyFields(log, copies.get(log), copies);
             copyFields(store, copy, copies);
-        } catch (IllegalAccessException e) {
-            throw new LinkageError("cannot access a field of the store", e);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("cannot copy the store", e);
         }
         copy.visible.changes.clear();
         return copy;
     }
 
     // Copies by reflection, so that a new field cannot be missed.
-    @SuppressWarnings("unchecked") // each copy has the element types of its original
-    private static void copyFields(Object from, Object to, Map<Object, Object> copies) throws IllegalAccessException {
+    private static void copyFields(Object from, Object to, Map<Object, Object> copies)
+            throws ReflectiveOperationException {
+        copies.put(from, to);
         for (Field field : FIELDS.computeIfAbsent(from.getClass(), Stores::fields)) {
             Object value = field.get(from);
-            if (value.getClass().isSynthetic()) continue; // skip listeners, which belong to the original's replica
-            if (!Modifier.isFinal(field.getModifiers()))
-                field.set(to, value instanceof TreeMap<?, ?> map ? map.clone() : value);
-            else if (value instanceof Collection<?> all) ((Collection<Object>) field.get(to)).addAll(all);
-            else if (value instanceof Map<?, ?> all) {
-                Map<Object, Object> target = (Map<Object, Object>) field.get(to);
-                target.putAll(all);
-                target.replaceAll((key, item) -> item instanceof TreeSet<?> set ? set.clone() : item);
-                if (from instanceof OriginLogRegistry)
-                    target.replaceAll((key, original) -> copies.getOrDefault(original, original));
-            } else if (COMPONENT_TYPES.contains(value.getClass())) copyFields(value, field.get(to), copies);
+            if (field.getType().isPrimitive()) field.set(to, value);
+            else if (isShared(value)) {
+                // A new object has its own lambdas, which may refer to it.
+                if (!value.getClass().isSynthetic() || field.get(to) == null) field.set(to, value);
+            } else {
+                Object copy = copy(value, Modifier.isFinal(field.getModifiers()) ? field.get(to) : null, copies);
+                if (copy != field.get(to)) field.set(to, copy);
+            }
         }
+    }
+
+    /** Returns a deep copy. It fills {@code empty} unless that is null. */
+    @SuppressWarnings("unchecked") // each copy has the element types of its original
+    private static Object copy(Object value, @Nullable Object empty, Map<Object, Object> copies)
+            throws ReflectiveOperationException {
+        if (isShared(value)) return value;
+        if (copies.containsKey(value)) return copies.get(value);
+        switch (value) {
+            case long[] numbers -> {
+                return numbers.clone();
+            }
+            case int[] numbers -> {
+                return numbers.clone();
+            }
+            case Object[] items -> {
+                Object[] copy = items.clone();
+                for (int i = 0; i < copy.length; i++) if (copy[i] != null) copy[i] = copy(copy[i], null, copies);
+                return copy;
+            }
+            case Collection<?> items -> {
+                Collection<Object> copy = empty == null ? new TreeSet<>() : (Collection<Object>) empty;
+                copy.addAll(items);
+                return copy;
+            }
+            case Map<?, ?> items -> {
+                Map<Object, Object> copy = empty == null ? new TreeMap<>() : (Map<Object, Object>) empty;
+                for (Map.Entry<?, ?> item : items.entrySet())
+                    copy.put(item.getKey(), copy(item.getValue(), null, copies));
+                return copy;
+            }
+            default -> {
+                return copyObject(value, empty, copies);
+            }
+        }
+    }
+
+    private static Object copyObject(Object value, @Nullable Object empty, Map<Object, Object> copies)
+            throws ReflectiveOperationException {
+        Constructor<?> constructor = CONSTRUCTORS.computeIfAbsent(value.getClass(), type -> {
+            Constructor<?> first = type.getDeclaredConstructors()[0];
+            first.setAccessible(true);
+            return first;
+        });
+        Object[] arguments = new Object[constructor.getParameterCount()];
+        if (value instanceof Record) {
+            List<Field> fields = FIELDS.computeIfAbsent(value.getClass(), Stores::fields);
+            for (int i = 0; i < arguments.length; i++)
+                arguments[i] = copy(fields.get(i).get(value), null, copies);
+            return constructor.newInstance(arguments);
+        }
+        for (int i = 0; i < arguments.length; i++)
+            if (constructor.getParameterTypes()[i].isPrimitive()) arguments[i] = 0;
+        Object copy = empty == null ? constructor.newInstance(arguments) : empty;
+        copyFields(value, copy, copies);
+        return copy;
+    }
+
+    private static boolean isShared(Object value) {
+        return value instanceof Number
+                || value instanceof String
+                || value.getClass().isSynthetic()
+                || IMMUTABLE_TYPES.contains(value.getClass());
     }
 
     private static List<Field> fields(Class<?> type) {

@@ -102,7 +102,7 @@ public final class Reconciler {
         }
     }
 
-    private final IdMap<?> ids;
+    private final IdMap ids;
     private final long timeoutNanos;
     private final LinkedHashMap<Address, IncomingExchange> incoming = new LinkedHashMap<>(); // oldest first
     private @Nullable OutgoingExchange outgoing;
@@ -114,7 +114,7 @@ public final class Reconciler {
      * @param ids this node's set, which the owner keeps up to date
      * @param timeoutNanos how long the initiator waits before it retries a request, {@code > 0}
      */
-    public Reconciler(IdMap<?> ids, long timeoutNanos, RandomGenerator random) {
+    public Reconciler(IdMap ids, long timeoutNanos, RandomGenerator random) {
         this.ids = ids;
         this.timeoutNanos = timeoutNanos;
         lastExchangeNumber = random.nextInt(256);

@@ -12,7 +12,7 @@ class IdMapTest {
     @ValueSource(longs = {1, 2, 3})
     void anIdMapBehavesLikeAMap(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
-        IdMap<Integer> map = new IdMap<>();
+        IdMap map = new IdMap(0);
         TreeMap<Long, Integer> model = new TreeMap<>();
         for (int i = 0; i < 12_000; i++) {
             // Draws from only 4,000 ids, so that they repeat. The map first grows and then shrinks.
@@ -25,8 +25,9 @@ class IdMapTest {
                 model.remove(id);
             }
             assertThat(map.summary().size()).isEqualTo(model.size());
-            assertThat(map.get(id)).isEqualTo(model.get(id));
+            assertThat(map.get(id)).isEqualTo((long) model.getOrDefault(id, (int) IdMap.NONE));
         }
+        model.forEach((id, value) -> assertThat(map.get(id)).isEqualTo((long) value));
         assertThat(map.toArray())
                 .containsExactly(model.keySet().stream().mapToLong(i -> i).toArray());
         for (long id : map.toArray()) map.remove(id);
@@ -40,8 +41,8 @@ class IdMapTest {
     void theSummaryDependsOnTheIdsAndNotOnTheirHistory(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         long[] ids = random.longs(2000).toArray();
-        IdMap<Long> direct = IdSets.of(ids);
-        IdMap<Long> churned = new IdMap<>();
+        IdMap direct = IdSets.of(ids);
+        IdMap churned = new IdMap(0);
         for (int i = ids.length - 1; i >= 0; i--) {
             churned.put(~ids[i], 0L);
             churned.put(ids[i], 0L);

@@ -18,9 +18,9 @@ record IdSets(long[] local, long[] remote, long[] localOnly, long[] remoteOnly) 
                 Arrays.copyOfRange(remote, common, remote.length));
     }
 
-    static IdMap<Long> of(long[] ids) {
-        IdMap<Long> map = new IdMap<>();
-        for (long id : ids) map.put(id, id);
+    static IdMap of(long[] ids) {
+        IdMap map = new IdMap(0);
+        for (long id : ids) map.put(id, 0);
         return map;
     }
 }

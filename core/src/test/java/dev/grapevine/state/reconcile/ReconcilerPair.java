@@ -15,7 +15,7 @@ final class ReconcilerPair {
 
     static final long TIMEOUT_NANOS = 2_000_000_000L;
 
-    final List<IdMap<Long>> sets;
+    final List<IdMap> sets;
     final List<Reconciler> nodes = new ArrayList<>();
     final ArrayDeque<Packet> link = new ArrayDeque<>();
     final List<Effect.Ended> results = new ArrayList<>();
@@ -26,11 +26,11 @@ final class ReconcilerPair {
     long transferred;
     final List<Long> lackedByResponder = new ArrayList<>(); // as reported to the initiator
 
-    ReconcilerPair(IdMap<Long> initiator, IdMap<Long> responder, double loss, RandomGenerator random) {
+    ReconcilerPair(IdMap initiator, IdMap responder, double loss, RandomGenerator random) {
         this.sets = List.of(initiator, responder);
         this.random = random;
         this.loss = loss;
-        for (IdMap<Long> set : sets) nodes.add(new Reconciler(set, TIMEOUT_NANOS, random));
+        for (IdMap set : sets) nodes.add(new Reconciler(set, TIMEOUT_NANOS, random));
     }
 
     /** Reads one message, which must fill the array. */
@@ -103,7 +103,8 @@ final class ReconcilerPair {
 
     private void transfer(Address to, long[] ids) {
         transferred += ids.length;
-        IdMap<Long> from = sets.get(2 - to.port());
-        for (long id : ids) if (from.get(id) != null) sets.get(to.port() - 1).put(id, id);
+        IdMap from = sets.get(2 - to.port());
+        for (long id : ids)
+            if (from.get(id) != IdMap.NONE) sets.get(to.port() - 1).put(id, 0);
     }
 }

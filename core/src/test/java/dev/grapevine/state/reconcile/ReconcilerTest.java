@@ -23,8 +23,8 @@ class ReconcilerTest {
         return new ReconcilerPair(IdSets.of(sets.local()), IdSets.of(sets.remote()), loss, random);
     }
 
-    private static void add(IdMap<Long> set, long id) {
-        set.put(id, id);
+    private static void add(IdMap set, long id) {
+        set.put(id, 0);
     }
 
     private static void assertBothHaveUnion(ReconcilerPair pair, IdSets sets) {
@@ -174,7 +174,7 @@ class ReconcilerTest {
     @Test
     void onlyAFewLargeExchangesRunAtATime() {
         SplittableRandom random = new SplittableRandom(4);
-        IdMap<Long> set = IdSets.of(random.longs(20_000, 0, 1L << 48).toArray());
+        IdMap set = IdSets.of(random.longs(20_000, 0, 1L << 48).toArray());
         Reconciler node = new Reconciler(set, ReconcilerPair.TIMEOUT_NANOS, random);
         List<Effect> effects = new ArrayList<>();
         for (int peer = 0; peer < 100; peer++) {
@@ -210,7 +210,7 @@ class ReconcilerTest {
                 honest.deliver(packet);
             }
         }
-        IdMap<Long> set = IdSets.of(sets.local());
+        IdMap set = IdSets.of(sets.local());
         Reconciler node = new Reconciler(set, ReconcilerPair.TIMEOUT_NANOS, random);
         int decoded = 0;
         for (int i = 0; i < 20_000; i++) {

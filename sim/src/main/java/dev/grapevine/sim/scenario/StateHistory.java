@@ -72,11 +72,12 @@ final class StateHistory {
     @Nullable
     String findResurrected(StateStore store) {
         if (replacedBy.isEmpty()) return null;
-        for (Map.Entry<StateKey, Entry> keyed : store.entries().entrySet()) {
-            String resurrected = findResurrected(store, keyed.getKey(), keyed.getValue());
-            if (resurrected != null) return resurrected;
-        }
-        return null;
+        List<String> found = new ArrayList<>();
+        store.forEach((key, entry) -> {
+            String resurrected = findResurrected(store, key, entry);
+            if (resurrected != null) found.add(resurrected);
+        });
+        return found.isEmpty() ? null : found.getFirst();
     }
 
     /** Checks one entry for a resurrected value. */

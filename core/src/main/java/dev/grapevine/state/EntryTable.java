@@ -1,0 +1,153 @@
+package dev.grapevine.state;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Entries by key, written by one thread and read by any ({@link RowTable} has the argument). Each collection, and each
+ * node's state, is a <em>partition</em> with a table of its own, so that listing it does not depend on the size of the
+ * others. A row is the array of a {@link PackedEntry} or, if the entry cannot be packed, a {@link KeyedEntry}.
+ *
+ * <p>A key has a <em>row id</em> from {@link #reserve} until {@link #remove}, by which other indexes refer to it.
+ */
+final class EntryTable {
+    private final long hashSecret;
+    private final RowTable<Partition> partitions = new RowTable<>(Partition::contains);
+
+    private record Partition(String owner, String namespace, RowTable<Object> rows) {
+        boolean contains(StateKey key) {
+            return namespace.equals(key.namespace()) && owner.equals(key.owner());
+        }
+
+        StateKey key(Object row) {
+            return row instanceof KeyedEntry keyed
+                    ? keyed.key()
+                    : new StateKey(owner, namespace, PackedEntry.name((byte[]) row));
+        }
+
+        Entry entry(Object row) {
+            return row instanceof KeyedEntry keyed ? keyed.entry() : PackedEntry.entry((byte[]) row, owner);
+        }
+
+        static boolean hasName(Object row, StateKey key) {
+            return row instanceof KeyedEntry keyed
+                    ? keyed.key().name().equals(key.name())
+                    : PackedEntry.hasName((byte[]) row, key.name());
+        }
+
+        void forEach(BiConsumer<StateKey, Entry> action) {
+            rows.forEach(row -> {
+                Entry entry = entry(row);
+                if (!entry.equals(Entry.ABSENT)) action.accept(key(row), entry);
+            });
+        }
+    }
+
+    /** Creates an empty table. The secret protects against hash flooding, and affects no result or order. */
+    EntryTable(long hashSecret) {
+        this.hashSecret = hashSecret;
+    }
+
+    // ---- any thread ----
+
+    /** Returns the entry of a key; {@link Entry#ABSENT} if there is none. */
+    Entry get(StateKey key) {
+        Partition partition = partitions.get(partitionHash(key), key);
+        if (partition == null) return Entry.ABSENT;
+        Object row = partition.rows.get(nameHash(key), key);
+        return row == null ? Entry.ABSENT : partition.entry(row);
+    }
+
+    /** Visits the entries that have the owner and namespace of this key. */
+    void forEachInPartitionOf(StateKey key, BiConsumer<StateKey, Entry> action) {
+        Partition partition = partitions.get(partitionHash(key), key);
+        if (partition != null) partition.forEach(action);
+    }
+
+    /** Visits the entries whose namespace matches. */
+    void forEach(Predicate<String> namespaces, BiConsumer<StateKey, Entry> action) {
+        partitions.forEach(partition -> {
+            if (namespaces.test(partition.namespace)) partition.forEach(action);
+        });
+    }
+
+    // ---- the writer ----
+
+    /** Returns whether no key has a row. */
+    boolean isEmpty() {
+        return partitions.isEmpty();
+    }
+
+    /** Returns the row id of a key, {@code >= 0}. A new row has {@link Entry#ABSENT}. */
+    long reserve(StateKey key) {
+        int partitionHash = partitionHash(key);
+        int partition = partitions.find(partitionHash, key);
+        if (partition == RowTable.NONE)
+            partition = partitions.add(
+                    partitionHash, new Partition(key.owner(), key.namespace(), new RowTable<>(Partition::hasName)));
+        long first = (long) partition << 32;
+        RowTable<Object> rows = partition(first).rows;
+        int nameHash = nameHash(key);
+        int number = rows.find(nameHash, key);
+        return first + (number == RowTable.NONE ? rows.add(nameHash, new KeyedEntry(key, Entry.ABSENT)) : number);
+    }
+
+    StateKey key(long rowId) {
+        return partition(rowId).key(row(rowId));
+    }
+
+    Entry entry(long rowId) {
+        return partition(rowId).entry(row(rowId));
+    }
+
+    /** Sets the entry of the key that has this row id. */
+    void set(long rowId, StateKey key, Entry entry) {
+        Object row = PackedEntry.canPack(key, entry) ? PackedEntry.pack(key.name(), entry) : new KeyedEntry(key, entry);
+        partition(rowId).rows.set((int) rowId, row);
+    }
+
+    /** Removes the key that has this row id, which another key may then get. */
+    void remove(long rowId, StateKey key) {
+        RowTable<Object> rows = partition(rowId).rows;
+        rows.remove(nameHash(key), (int) rowId);
+        if (rows.isEmpty()) partitions.remove(partitionHash(key), (int) (rowId >>> 32));
+    }
+
+    /**
+     * Returns all rows as they are now, including those with {@link Entry#ABSENT}. This only copies references. The
+     * stream unpacks them, and any thread may consume it.
+     */
+    Stream<KeyedEntry> snapshot() {
+        List<Object> rows = new ArrayList<>();
+        List<Partition> partitionOfRow = new ArrayList<>();
+        partitions.forEach(partition -> partition.rows.forEach(row -> {
+            rows.add(row);
+            partitionOfRow.add(partition);
+        }));
+        return IntStream.range(0, rows.size()).mapToObj(i -> {
+            Partition partition = partitionOfRow.get(i);
+            return new KeyedEntry(partition.key(rows.get(i)), partition.entry(rows.get(i)));
+        });
+    }
+
+    private Partition partition(long rowId) {
+        return Objects.requireNonNull(partitions.row((int) (rowId >>> 32)));
+    }
+
+    private Object row(long rowId) {
+        return Objects.requireNonNull(partition(rowId).rows.row((int) rowId));
+    }
+
+    private int partitionHash(StateKey key) {
+        return (int) SipHash.of(hashSecret, key.isShared() ? key.namespace() : key.owner());
+    }
+
+    private int nameHash(StateKey key) {
+        return (int) SipHash.of(hashSecret, key.name());
+    }
+}
