@@ -66,7 +66,7 @@ final class Stores {
                 if (!value.getClass().isSynthetic() || field.get(to) == null) field.set(to, value);
             } else {
                 Object copy = copy(value, Modifier.isFinal(field.getModifiers()) ? field.get(to) : null, copies);
-                if (copy != field.get(to)) field.set(to, copy);
+                field.set(to, copy);
             }
         }
     }

@@ -1,0 +1,107 @@
+package dev.grapevine.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+class EntryTableTest {
+    private static final List<String> NAME_PREFIXES = List.of("", "k", "é€😀", "\uD800", "n".repeat(200));
+
+    @Test
+    void aTableBehavesLikeAMapWhoseOrderDoesNotDependOnTheSecret() {
+        assertThat(churn(1)).isEqualTo(churn(2));
+    }
+
+    /** Compares a table with a map while both grow and shrink. Returns the keys in the table's order. */
+    private static List<StateKey> churn(long hashSecret) {
+        SplittableRandom random = new SplittableRandom(1);
+        EntryTable table = new EntryTable(hashSecret);
+        Map<StateKey, Entry> model = new TreeMap<>();
+        Map<StateKey, Long> rowIds = new TreeMap<>();
+        for (int step = 0; step < 15_000; step++) {
+            StateKey key = key(random);
+            assertSame(table.get(key), model.getOrDefault(key, Entry.ABSENT));
+            long rowId = table.reserve(key);
+            assertThat(rowId).isEqualTo(rowIds.computeIfAbsent(key, absent -> rowId));
+            if (step / 5000 == 1 || random.nextInt(5) == 0) {
+                table.remove(rowId, key);
+                model.remove(key);
+                rowIds.remove(key);
+            } else {
+                model.put(key, entry(key, random));
+                table.set(rowId, key, model.get(key));
+                assertThat(table.key(rowId)).isEqualTo(key);
+            }
+        }
+        List<StateKey> keys = new ArrayList<>();
+        table.forEach(namespace -> true, (key, entry) -> keys.add(key));
+        assertThat(keys.stream().sorted().toList()).isEqualTo(List.copyOf(model.keySet()));
+        return keys;
+    }
+
+    @Test
+    void aSnapshotIgnoresLaterChanges() {
+        EntryTable table = new EntryTable(1);
+        StateKey key = StateKey.shared("lx", "k");
+        Entry entry = entry(key, new SplittableRandom(1));
+        table.set(table.reserve(key), key, entry);
+        var snapshot = table.snapshot();
+        table.remove(table.reserve(key), key);
+        assertThat(table.isEmpty()).isTrue();
+        assertThat(snapshot).containsExactly(new KeyedEntry(key, entry));
+    }
+
+    /** With {@link String#hashCode}, this would take billions of comparisons. */
+    @Test
+    @Timeout(20)
+    void keysWithEqualHashCodesAreNotSlow() {
+        EntryTable table = new EntryTable(1);
+        for (int bits = 0; bits < 1 << 16; bits++) {
+            StringBuilder name = new StringBuilder();
+            for (int bit = 0; bit < 16; bit++) name.append((bits >> bit & 1) == 0 ? "Aa" : "BB");
+            assertThat(table.reserve(StateKey.shared("lx", name.toString()))).isEqualTo(bits);
+        }
+    }
+
+    private static StateKey key(SplittableRandom random) {
+        String name = NAME_PREFIXES.get(random.nextInt(NAME_PREFIXES.size()));
+        int partition = random.nextInt(1 + random.nextInt(20));
+        if (partition < 2) name += random.nextInt(150);
+        // An owner and a namespace may have the same name.
+        return random.nextBoolean()
+                ? StateKey.shared("l" + partition, name)
+                : StateKey.nodeState("l" + partition, name);
+    }
+
+    private static Entry entry(StateKey key, SplittableRandom random) {
+        Entry entry = Entry.ABSENT;
+        for (int writer = key.isShared() ? random.nextInt(4) : 0; writer >= 0; writer--) {
+            Origin origin = key.isShared()
+                    ? Origin.writer(random.nextLong())
+                    : new Origin(key.owner(), random.nextLong(Origin.MAX_GENERATION), false);
+            long version = 1 + (random.nextLong(Origin.MAX_VERSION) >> random.nextInt(60));
+            byte[] bytes = new byte
+                    [List.of(0, 1, 127, Value.INLINE_BYTES, Value.INLINE_BYTES + 1)
+                            .get(random.nextInt(5))];
+            random.nextBytes(bytes);
+            Value value = random.nextInt(5) == 0 ? Value.DELETED : Value.of(bytes);
+            long timestamp = random.nextLong(Long.MAX_VALUE) >> random.nextInt(64);
+            entry = random.nextInt(4) == 0
+                    ? entry.with(origin, version)
+                    : entry.afterWrite(VersionVector.EMPTY, new Sibling(origin, version, timestamp, value));
+        }
+        return entry;
+    }
+
+    private static void assertSame(Entry actual, Entry expected) {
+        assertThat(actual).isEqualTo(expected); // which ignores the values
+        assertThat(actual.siblings().stream().map(Sibling::value).toList())
+                .isEqualTo(expected.siblings().stream().map(Sibling::value).toList());
+    }
+}
