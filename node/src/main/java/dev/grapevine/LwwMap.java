@@ -92,7 +92,7 @@ public final class LwwMap {
     private Subscription listen(Predicate<String> keys, Consumer<? super Change> listener) {
         return replica.listen(namespace, keys, change -> {
             if (!isSame(change.before(), change.after()))
-                listener.accept(new Change(change.key().name(), Replica.value(change.after())));
+                listener.accept(new Change(change.key().name(), change.after().latestValue()));
         });
     }
 

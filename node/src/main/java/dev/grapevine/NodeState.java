@@ -84,7 +84,7 @@ public final class NodeState {
     public Map<String, byte[]> of(String owner) {
         Map<String, byte[]> values = new LinkedHashMap<>();
         Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
-            byte[] value = Replica.value(entry);
+            byte[] value = entry.latestValue();
             if (value != null) values.put(key.name(), value);
         });
         return values;
@@ -115,6 +115,6 @@ public final class NodeState {
         return replica.listen(
                 key -> !key.isShared() && keys.test(key),
                 change -> listener.accept(
-                        new Change(change.key().owner(), change.key().name(), Replica.value(change.after()))));
+                        new Change(change.key().owner(), change.key().name(), change.after().latestValue())));
     }
 }

@@ -31,14 +31,7 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
 
     /** Returns the winning value of a key; empty if there is none. */
     Optional<byte[]> latest(StateKey key) {
-        return Optional.ofNullable(value(store().get(key)));
-    }
-
-    /** Returns a copy of the winning value; null if there is none. */
-    static byte @Nullable [] value(@Nullable Entry entry) {
-        return entry == null || !entry.hasValue()
-                ? null
-                : entry.latest().value().bytes().clone();
+        return Optional.ofNullable(store().latestValue(key));
     }
 
     /** Returns the keys of a namespace that have a value, in ascending order. */

@@ -195,6 +195,10 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
      * @param seen the updates that this node has completed, over all keys
      */
     Entry merge(Entry other, Seen seen) {
+        if (equals(ABSENT) && other.siblings.size() == 1) { // a new key, which is all that a new node receives
+            Sibling single = other.siblings.getFirst();
+            if (!seen.covers(single.origin(), single.version())) return other;
+        }
         List<Sibling> merged = new ArrayList<>(siblings.size() + other.siblings.size());
         for (Sibling sibling : siblings)
             if (other.has(sibling) || !sibling.isCoveredBy(other.context)) merged.add(sibling);
@@ -266,9 +270,18 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
 
     /** Returns the sibling with the highest hybrid logical clock, then the highest dot. The entry must have a value. */
     public Sibling latest() {
-        Sibling latest = siblings.getFirst();
+        return siblings.get(latestIndex());
+    }
+
+    int latestIndex() {
+        int latest = 0;
         for (int i = 1; i < siblings.size(); i++)
-            if (siblings.get(i).timestamp() >= latest.timestamp()) latest = siblings.get(i);
+            if (siblings.get(i).timestamp() >= siblings.get(latest).timestamp()) latest = i;
         return latest;
+    }
+
+    /** Returns a copy of the {@linkplain #latest latest} value; null if there is none. */
+    public byte @Nullable [] latestValue() {
+        return hasValue() ? latest().value().bytes().clone() : null;
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -34,6 +35,10 @@ final class EntryTable {
             return row instanceof KeyedEntry keyed ? keyed.entry() : PackedEntry.entry((byte[]) row, owner);
         }
 
+        static byte @Nullable [] latestValue(Object row) {
+            return row instanceof KeyedEntry keyed ? keyed.entry().latestValue() : PackedEntry.latestValue((byte[]) row);
+        }
+
         static boolean hasName(Object row, StateKey key) {
             return row instanceof KeyedEntry keyed
                     ? keyed.key().name().equals(key.name())
@@ -61,6 +66,13 @@ final class EntryTable {
         if (partition == null) return Entry.ABSENT;
         Object row = partition.rows.get(nameHash(key), key);
         return row == null ? Entry.ABSENT : partition.entry(row);
+    }
+
+    /** Returns {@link Entry#latestValue} without unpacking the entry. */
+    byte @Nullable [] latestValue(StateKey key) {
+        Partition partition = partitions.get(partitionHash(key), key);
+        Object row = partition == null ? null : partition.rows.get(nameHash(key), key);
+        return row == null ? null : Partition.latestValue(row);
     }
 
     /** Visits the entries that have the owner and namespace of this key. */

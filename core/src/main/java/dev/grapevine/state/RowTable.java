@@ -52,21 +52,18 @@ final class RowTable<R> {
     /** Returns the row with this key; null if there is none. */
     @Nullable
     R get(int hash, StateKey key) {
-        int number = find(hash, key);
-        R row = number == NONE ? null : row(number);
-        return row != null && hasKey.test(row, key) ? row : null; // it may have been removed meanwhile
-    }
-
-    /** Returns the number of the row with this key, or {@link #NONE}. */
-    int find(int hash, StateKey key) {
         long[] index = slots;
         for (int at = home(hash, index); ; at = next(at, index)) {
             long slot = (long) SLOTS.getVolatile(index, at);
-            if (slot == FREE) return NONE;
-            if (hashOf(slot) != hash || slot == REMOVED) continue;
-            R row = row(numberOf(slot));
-            if (row != null && hasKey.test(row, key)) return numberOf(slot);
+            if (slot == FREE) return null;
+            R row = match(slot, hash, key);
+            if (row != null) return row;
         }
+    }
+
+    private @Nullable R match(long slot, int hash, StateKey key) {
+        R row = hashOf(slot) != hash || slot == REMOVED ? null : row(numberOf(slot));
+        return row != null && hasKey.test(row, key) ? row : null;
     }
 
     /** Returns the row with a number that {@link #add} returned; null if it was removed. */
@@ -93,6 +90,14 @@ final class RowTable<R> {
 
     boolean isEmpty() {
         return size == 0;
+    }
+
+    /** Returns the number of the row with this key, or {@link #NONE}. */
+    int find(int hash, StateKey key) {
+        long[] index = slots;
+        for (int at = home(hash, index); index[at] != FREE; at = next(at, index))
+            if (match(index[at], hash, key) != null) return numberOf(index[at]);
+        return NONE;
     }
 
     /** Adds a row whose key is not in the table, and returns its number. */

@@ -36,9 +36,13 @@ final class SipHash {
 
     /** Returns four characters. The last word has fewer, and the length in bytes at its top. */
     private static long word(String text, int from) {
-        int count = Math.min(4, text.length() - from);
-        long word = count < 4 ? 2L * text.length() << 56 : 0;
-        for (int i = 0; i < count; i++) word |= (long) text.charAt(from + i) << 16 * i;
-        return word;
+        if (from + 4 <= text.length())
+            return text.charAt(from)
+                    | (long) text.charAt(from + 1) << 16
+                    | (long) text.charAt(from + 2) << 32
+                    | (long) text.charAt(from + 3) << 48;
+        long word = 0;
+        for (int i = text.length() - 1; i >= from; i--) word = word << 16 | text.charAt(i);
+        return word | 2L * text.length() << 56;
     }
 }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * was unreachable, would break that: the store ignores its old value, but the tombstone that explains why was
  * collected. So the store repeats the delete ({@link #repeatDeletes}).
  *
- * <p>Any thread may call {@link #get}, {@link #size} and the reads in {@link Namespaces} and {@link CounterState#value}
+ * <p>Any thread may call {@link #get}, {@link #latestValue}, {@link #size}, the reads in {@link Namespaces} and {@link CounterState#value}
  * while the machine runs. They see each key's changes in order, and every change that happened-before the call, which
  * includes those of all effects that were performed. Everything else belongs to the machine's thread.
  */
@@ -82,6 +82,11 @@ public final class StateStore {
     public @Nullable Entry get(StateKey key) {
         Entry entry = visible.table.get(key);
         return entry.equals(Entry.ABSENT) ? null : entry;
+    }
+
+    /** Returns a copy of a key's {@linkplain Entry#latest latest} visible value; null if there is none. */
+    public byte @Nullable [] latestValue(StateKey key) {
+        return visible.table.latestValue(key);
     }
 
     /** Returns a sorted copy of all visible entries, including tombstones. It is slow and large: for inspection. */

@@ -12,15 +12,23 @@ import java.util.TreeMap;
  */
 final class VersionIndex {
     private static final int LEAF_SLOTS = 128;
+    private static final Leaf NONE = new Leaf(0); // never changed
 
-    private final TreeMap<Long, Leaf> leaves = new TreeMap<>(); // by a lower bound of their versions; none is empty
+    private final TreeMap<Long, Leaf> leaves = new TreeMap<>(); // by lower bound; none is empty
+    private Leaf last = NONE; // where most operations happen
 
     private static final class Leaf {
+        final long lowerBound;
         long[] versions = {};
         long[] rowIds = {};
         int size;
 
+        Leaf(long lowerBound) {
+ this.lowerBound = lowerBound;
+ }
+
         int search(long version) {
+            if (size == 0 || version > versions[size - 1]) return -size - 1;
             return Arrays.binarySearch(versions, 0, size, version);
         }
 
@@ -38,7 +46,7 @@ final class VersionIndex {
 
         /** Moves the slots from {@code at} on to a new leaf. */
         Leaf split(int at) {
-            Leaf upper = new Leaf();
+            Leaf upper = new Leaf(versions[at]);
             upper.versions = Arrays.copyOfRange(versions, at, size);
             upper.rowIds = Arrays.copyOfRange(rowIds, at, size);
             upper.size = size - at;
@@ -94,17 +102,14 @@ final class VersionIndex {
 
     /** Returns the highest version, 0 for none. */
     long lastVersion() {
-        if (leaves.isEmpty()) return 0;
-        Leaf last = leaves.lastEntry().getValue();
-        return last.versions[last.size - 1];
+        return leaves.isEmpty() ? 0 : last.versions[last.size - 1];
     }
 
     /** Returns a cursor over the slots above {@code version}. */
     Cursor after(long version) {
-        Map.Entry<Long, Leaf> floor = leaves.floorEntry(version);
-        Leaf leaf = floor == null ? new Leaf() : floor.getValue();
+        Leaf leaf = leafOf(version);
         int found = leaf.search(version);
-        Iterator<Leaf> following = version >= lastVersion()
+        Iterator<Leaf> following = version >= last.lowerBound
                 ? Collections.emptyIterator()
                 : leaves.tailMap(version, false).values().iterator();
         return new Cursor(leaf, found >= 0 ? found : -found - 2, following);
@@ -112,9 +117,8 @@ final class VersionIndex {
 
     /** Sets the slot of a version, {@code >= 1}. Returns whether it is new. */
     boolean put(long version, long rowId) {
-        Map.Entry<Long, Leaf> floor = leaves.floorEntry(version);
-        Leaf leaf = floor == null ? new Leaf() : floor.getValue();
-        if (floor == null) leaves.put(0L, leaf);
+        Leaf leaf = leafOf(version);
+        if (leaf.size == 0) leaf = add(new Leaf(0));
         int found = leaf.search(version);
         if (found >= 0) {
             leaf.rowIds[found] = rowId;
@@ -125,18 +129,33 @@ final class VersionIndex {
             return true;
         }
         // Appending leaves a full leaf behind, since it will get no more slots.
-        Leaf upper = leaf.split(version > lastVersion() ? LEAF_SLOTS - 1 : LEAF_SLOTS / 2);
-        leaves.put(upper.versions[0], upper);
+        add(leaf.split(version > lastVersion() ? LEAF_SLOTS - 1 : LEAF_SLOTS / 2));
         return put(version, rowId);
     }
 
     /** Removes the slot of a version. Returns whether there was one. */
     boolean remove(long version) {
-        Map.Entry<Long, Leaf> floor = leaves.floorEntry(version);
-        int found = floor == null ? -1 : floor.getValue().search(version);
-        if (floor == null || found < 0) return false;
-        if (floor.getValue().size == 1) leaves.remove(floor.getKey());
-        else floor.getValue().remove(found);
+        Leaf leaf = leafOf(version);
+        int found = leaf.search(version);
+        if (found < 0) return false;
+        if (leaf.size > 1) leaf.remove(found);
+        else {
+            leaves.remove(leaf.lowerBound);
+            last = leaves.isEmpty() ? NONE : leaves.lastEntry().getValue();
+        }
         return true;
+    }
+
+    /** Returns the leaf to which a version belongs; {@link #NONE} if it is below all. */
+    private Leaf leafOf(long version) {
+        if (version >= last.lowerBound) return last;
+        Map.Entry<Long, Leaf> floor = leaves.floorEntry(version);
+        return floor == null ? NONE : floor.getValue();
+    }
+
+    private Leaf add(Leaf leaf) {
+        leaves.put(leaf.lowerBound, leaf);
+        last = leaves.lastEntry().getValue();
+        return leaf;
     }
 }

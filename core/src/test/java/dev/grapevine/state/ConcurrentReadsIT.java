@@ -115,9 +115,9 @@ class ConcurrentReadsIT {
 
     /** Returns the step that wrote a key; 0 if it has no value. */
     private long read(StateKey key) {
-        Entry entry = store.get(key);
-        if (entry == null || !entry.hasValue()) return 0;
-        String[] parts = new String(entry.latest().value().bytes(), UTF_8).split(" ", -1);
+        byte[] value = store.latestValue(key);
+        if (value == null) return 0;
+        String[] parts = new String(value, UTF_8).split(" ", -1);
         assertThat(parts[0]).isEqualTo(key.toString());
         return Long.parseLong(parts[1]);
     }

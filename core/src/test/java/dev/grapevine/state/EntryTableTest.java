@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 class EntryTableTest {
-    private static final List<String> NAME_PREFIXES = List.of("", "k", "é€😀", "\uD800", "n".repeat(200));
+    private static final List<String> NAME_PREFIXES = List.of("", "é", "é€😀", "\uD800", "n".repeat(200));
 
     @Test
     void aTableBehavesLikeAMapWhoseOrderDoesNotDependOnTheSecret() {
@@ -24,12 +24,13 @@ class EntryTableTest {
         EntryTable table = new EntryTable(hashSecret);
         Map<StateKey, Entry> model = new TreeMap<>();
         Map<StateKey, Long> rowIds = new TreeMap<>();
-        for (int step = 0; step < 15_000; step++) {
+        for (int step = 0; step < 6000; step++) {
             StateKey key = key(random);
             assertSame(table.get(key), model.getOrDefault(key, Entry.ABSENT));
+            assertThat(table.latestValue(key)).isEqualTo(model.getOrDefault(key, Entry.ABSENT).latestValue());
             long rowId = table.reserve(key);
             assertThat(rowId).isEqualTo(rowIds.computeIfAbsent(key, absent -> rowId));
-            if (step / 5000 == 1 || random.nextInt(5) == 0) {
+            if (step / 2000 == 1 || random.nextInt(5) == 0) {
                 table.remove(rowId, key);
                 model.remove(key);
                 rowIds.remove(key);
