@@ -114,7 +114,9 @@ public final class NodeState {
     private Subscription listen(Predicate<StateKey> keys, Consumer<? super Change> listener) {
         return replica.listen(
                 key -> !key.isShared() && keys.test(key),
-                change -> listener.accept(
-                        new Change(change.key().owner(), change.key().name(), change.after().latestValue())));
+                change -> listener.accept(new Change(
+                        change.key().owner(),
+                        change.key().name(),
+                        change.after().latestValue())));
     }
 }

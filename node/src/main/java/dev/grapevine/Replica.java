@@ -2,7 +2,6 @@ package dev.grapevine;
 
 import dev.grapevine.core.Command;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
@@ -26,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners) {
     /** Returns the store. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
     StateStore store() {
+        driver.checkCaller();
         return machine.store();
     }
 

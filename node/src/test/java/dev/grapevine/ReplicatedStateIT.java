@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Convergence;
 import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.runtime.Driver;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +59,53 @@ class ReplicatedStateIT {
         assertThat(changes.get(20, TimeUnit.SECONDS)).isEqualTo("a role=primary");
         replicate(a.state().nodeState().remove("role"));
         assertThat(b.state().nodeState().of("a")).isEmpty();
+    }
+
+    @Test
+    void readsDoNotNeedTheEventLoop() throws Exception {
+        ReplicatedState state = a.state();
+        CompletableFuture.allOf(
+                        state.lwwMap("x").put("k", "l"),
+                        state.multiValueMap("x").put("k", "m"),
+                        state.set("x").add("k"),
+                        state.counter("x").add(3),
+                        state.nodeState().put("k", "n"))
+                .join();
+        Field driver = Grapevine.class.getDeclaredField("driver");
+        driver.setAccessible(true);
+        Runnable reads = () -> {
+            assertThat(state.lwwMap("x").getString("k")).contains("l");
+            assertThat(state.lwwMap("x").keys()).containsExactly("k");
+            assertThat(state.multiValueMap("x").get("k").asStrings()).containsExactly("m");
+            assertThat(state.set("x").contains("k")).isTrue();
+            assertThat(state.counter("x").value()).isEqualTo(3);
+            assertThat(state.nodeState().of("a")).containsOnlyKeys("k");
+            assertThat(state.status().size()).isEqualTo(5);
+        };
+        // The loop is blocked until another thread has done the reads.
+        ((Driver) driver.get(a))
+                .read(() -> CompletableFuture.runAsync(reads, task -> new Thread(task).start())
+                        .orTimeout(10, TimeUnit.SECONDS)
+                        .join());
+    }
+
+    @Test
+    void aReadSeesACompletedWriteAndAListenersChange() throws Exception {
+        int writes = 500;
+        CompletableFuture<Void> allSeen = new CompletableFuture<>();
+        LwwMap remote = b.state().lwwMap("x");
+        remote.listen("", change -> {
+            int changed = Integer.parseInt(String.valueOf(change.asString()));
+            if (Integer.parseInt(remote.getString("k").orElse("0")) < changed)
+                allSeen.completeExceptionally(new AssertionError("the listener could not read " + changed));
+            if (changed == writes) allSeen.complete(null);
+        });
+        LwwMap local = a.state().lwwMap("x");
+        for (int i = 1; i <= writes; i++) {
+            local.put("k", Integer.toString(i)).join();
+            assertThat(local.getString("k")).contains(Integer.toString(i));
+        }
+        allSeen.get(20, TimeUnit.SECONDS);
     }
 
     @Test

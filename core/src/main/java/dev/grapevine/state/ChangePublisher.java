@@ -21,7 +21,7 @@ final class ChangePublisher {
         if (changes.isEmpty() && heldBack.isEmpty()) return;
         for (Changed change : changes) {
             for (Sibling sibling : change.after().siblings()) replica.clock.observe(sibling.timestamp());
-            if (change.key().isShared() || change.after().equals(Entry.ABSENT)) publish(change);
+            if (change.key().isShared() || change.after().isAbsent()) publish(change);
             else {
                 VersionVector context = change.after().context(); // has only its owner's origin
                 heldBack.computeIfAbsent(context.origin(0), key -> new TreeMap<>())

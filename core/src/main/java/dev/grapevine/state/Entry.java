@@ -63,15 +63,14 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return new Entry(vector, List.copyOf(visited));
     }
 
+    /** Returns whether this equals {@link #ABSENT}. */
+    boolean isAbsent() {
+        return context.size() == 0;
+    }
+
     /** Returns whether the key was deleted and only its version vector remains. */
     public boolean isTombstone() {
         return siblings.isEmpty();
-    }
-
-    /** Returns whether this entry is a single write with this version and no timestamp. */
-    boolean isSingleWrite(long version) {
-        Sibling single = singleWrite();
-        return single != null && single.version() == version && single.timestamp() == 0;
     }
 
     /** Returns the entry's only write; null if it has more history than that. */
@@ -85,6 +84,19 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     /** Returns an entry that consists of one write. */
     static Entry ofSingleWrite(Sibling single) {
         return new Entry(VersionVector.of(single.origin(), single.version()), List.of(single));
+    }
+
+    /** Returns whether another entry has the same siblings. */
+    boolean hasSiblingsOf(Entry other) {
+        return siblings.size() == other.siblings.size() && siblings.equals(other.siblings);
+    }
+
+    /** Returns the total size of the values in bytes, including missing ones. */
+    long valueBytes() {
+        long bytes = 0;
+        for (int i = 0; i < siblings.size(); i++)
+            bytes += siblings.get(i).value().size();
+        return bytes;
     }
 
     /** Returns whether all values are small enough to be sent inline. */
@@ -156,6 +168,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
 
     /** Returns the entry after a write that replaces exactly the values covered by {@code seen}. */
     Entry afterWrite(VersionVector seen, Sibling written) {
+        if (isAbsent() && seen.size() == 0) return ofSingleWrite(written);
         List<Sibling> remaining = new ArrayList<>(1);
         for (Sibling sibling : siblings) if (!sibling.isCoveredBy(seen)) remaining.add(sibling);
         insert(remaining, written);
@@ -195,7 +208,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
      * @param seen the updates that this node has completed, over all keys
      */
     Entry merge(Entry other, Seen seen) {
-        if (equals(ABSENT) && other.siblings.size() == 1) { // a new key, which is all that a new node receives
+        if (isAbsent() && other.siblings.size() == 1) { // a new key, which is all that a new node receives
             Sibling single = other.siblings.getFirst();
             if (!seen.covers(single.origin(), single.version())) return other;
         }
@@ -232,6 +245,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     }
 
     private boolean lacksSiblingOf(Entry side, Entry other) {
+        if (side.isTombstone() || equals(side)) return false;
         for (Sibling sibling : side.siblings) if (!has(sibling) && !sibling.isCoveredBy(other.context)) return true;
         return false;
     }
@@ -250,9 +264,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     /** Returns a hash of the key and its visible values; 0 for a tombstone. */
     long contentHash(StateKey key) {
         if (siblings.isEmpty()) return 0;
-        long hash = key.hash();
-        for (Sibling sibling : siblings) hash = Hash.join(hash, sibling.hash());
-        return hash;
+        return joinSiblings(key.hash());
     }
 
     /**
@@ -264,8 +276,13 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         long id = key.hash();
         for (int i = 0; i < context.size(); i++)
             id = Hash.join(id, Hash.join(context.origin(i).hash(), context.version(i)));
-        for (Sibling sibling : siblings) id = Hash.join(id, sibling.hash());
-        return id >>> 16;
+        return joinSiblings(id) >>> 16;
+    }
+
+    private long joinSiblings(long hash) {
+        for (int i = 0; i < siblings.size(); i++)
+            hash = Hash.join(hash, siblings.get(i).hash());
+        return hash;
     }
 
     /** Returns the sibling with the highest hybrid logical clock, then the highest dot. The entry must have a value. */

@@ -1,6 +1,5 @@
 package dev.grapevine.state;
 
-import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -8,6 +7,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Entries by key, written by one thread and read by any ({@link RowTable} has the argument). Each collection, and each
@@ -36,7 +36,9 @@ final class EntryTable {
         }
 
         static byte @Nullable [] latestValue(Object row) {
-            return row instanceof KeyedEntry keyed ? keyed.entry().latestValue() : PackedEntry.latestValue((byte[]) row);
+            return row instanceof KeyedEntry keyed
+                    ? keyed.entry().latestValue()
+                    : PackedEntry.latestValue((byte[]) row);
         }
 
         static boolean hasName(Object row, StateKey key) {
@@ -48,7 +50,7 @@ final class EntryTable {
         void forEach(BiConsumer<StateKey, Entry> action) {
             rows.forEach(row -> {
                 Entry entry = entry(row);
-                if (!entry.equals(Entry.ABSENT)) action.accept(key(row), entry);
+                if (!entry.isAbsent()) action.accept(key(row), entry);
             });
         }
     }

@@ -46,6 +46,8 @@ final class LargeValueStore {
 
     /** Updates the reference counts after an entry changed. */
     void onReplaced(StateKey key, Entry before, Entry after) {
+        bytes += after.valueBytes() - before.valueBytes();
+        if (before.isSmall() && after.isSmall()) return;
         for (Sibling sibling : after.siblings()) addReferences(key, sibling.value(), 1);
         for (Sibling sibling : before.siblings()) addReferences(key, sibling.value(), -1);
         for (ContentId id : before.missingValues())
@@ -55,7 +57,6 @@ final class LargeValueStore {
     }
 
     private void addReferences(StateKey key, Value value, int delta) {
-        bytes += (long) delta * value.size();
         ContentId id = value.id();
         if (id == null) return;
         if (!contents.containsKey(id) && !value.isPresent()) newlyMissing.add(id);

@@ -36,7 +36,8 @@ final class PackedEntry {
         VersionVector vector = entry.context();
         for (int i = 0; i < vector.size(); i++) if (!vector.origin(i).node().equals(key.owner())) return false;
         List<Sibling> siblings = entry.siblings();
-        for (int i = 0; i < siblings.size(); i++) if (vector.indexOf(siblings.get(i).origin()) < 0) return false;
+        for (int i = 0; i < siblings.size(); i++)
+            if (vector.indexOf(siblings.get(i).origin()) < 0) return false;
         return entry.isSmall();
     }
 
@@ -45,7 +46,8 @@ final class PackedEntry {
         VersionVector vector = entry.context();
         List<Sibling> siblings = entry.siblings();
         int maxBytes = 2 * name.length() + MAX_NUMBER_BYTES * (2 + 2 * vector.size() + 4 * siblings.size());
-        for (int i = 0; i < siblings.size(); i++) maxBytes += siblings.get(i).value().size();
+        for (int i = 0; i < siblings.size(); i++)
+            maxBytes += siblings.get(i).value().size();
         PackedEntry out = new PackedEntry(new byte[maxBytes]);
         out.writeName(name);
         int latest = siblings.isEmpty() ? 0 : entry.latestIndex();

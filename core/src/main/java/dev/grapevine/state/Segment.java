@@ -26,6 +26,9 @@ public record Segment(Origin origin, long from, long to, long requiredVersion, l
      * @param entry null if the same message already carries it under another origin
      */
     public record Item(long version, StateKey key, @Nullable Entry entry) {
+        private static final int PLAIN_WRITE = 0;
+        private static final int OMITTED = 1;
+        private static final int TIMESTAMPED_WRITE = 2;
         private static final Item END = new Item(0, StateKey.PROTOTYPE, Entry.ABSENT);
 
         /** Returns the entry of an item that has one, such as those of {@link StateStore#itemsAfter}. */
@@ -48,24 +51,29 @@ public record Segment(Origin origin, long from, long to, long requiredVersion, l
         }
 
         /**
-         * Visits the entry. It starts with 0 for the compact form, 1 if it is omitted, otherwise the size of its
-         * version vector plus one.
+         * Visits the entry. It starts with 1 if it is omitted. If it is only the item's own write of a value, it is 0
+         * and the value, or 2, the timestamp and the value. Any other starts with the size of its version vector plus 2.
          */
         private @Nullable Entry visitEntry(Fields f, StateKey visited, Origin writer, long itemVersion) {
             Entry state = entry == null ? Entry.ABSENT : entry;
-            boolean isCompact = state.isSingleWrite(itemVersion);
-            int kind =
-                    f.varint(entry == null ? 1 : isCompact ? 0 : state.context().size() + 1, 0, Integer.MAX_VALUE);
-            if (kind == 1) return null;
-            if (kind == 0) {
-                Value value = (isCompact ? state.siblings().getFirst() : Sibling.PROTOTYPE)
-                        .value()
-                        .visitFields(f);
-                return f.isReading() ? Entry.ofSingleWrite(new Sibling(writer, itemVersion, 0, value)) : state;
+            Sibling single = Objects.requireNonNullElse(state.singleWrite(), Sibling.PROTOTYPE);
+            int kind = f.varint(entry == null ? OMITTED : kindOf(state, single, itemVersion), 0, Integer.MAX_VALUE);
+            if (kind == OMITTED) return null;
+            if (kind <= TIMESTAMPED_WRITE) {
+                long timestamp = kind == PLAIN_WRITE ? 0 : f.i64(single.timestamp());
+                f.check(timestamp >= 0);
+                Value value = single.value().visitFields(f);
+                return f.isReading() ? Entry.ofSingleWrite(new Sibling(writer, itemVersion, timestamp, value)) : state;
             }
-            Entry read = state.visitFields(f, visited, state.context().visitFields(f, kind - 1));
+            Entry read = state.visitFields(f, visited, state.context().visitFields(f, kind - TIMESTAMPED_WRITE));
             f.check(!f.isReading() || read.context().covers(writer, itemVersion));
             return read;
+        }
+
+        private static int kindOf(Entry entry, Sibling single, long itemVersion) {
+            if (single.value().isDelete() || single.version() != itemVersion)
+                return TIMESTAMPED_WRITE + entry.context().size();
+            return single.timestamp() == 0 ? PLAIN_WRITE : TIMESTAMPED_WRITE;
         }
     }
 

@@ -34,7 +34,7 @@ final class StatePersister {
 
     void onReplaced(StateKey key, Entry before, Entry after) {
         // Pruning a version vector needs no write: the disk may keep the longer one.
-        if (after.siblings().equals(before.siblings())
+        if (after.hasSiblingsOf(before)
                 && !after.isTombstone()
                 && after.context().size() < before.context().size()) return;
         if (key.isShared()) {
@@ -121,7 +121,7 @@ final class StatePersister {
 
     private static StorageRecord recordOf(StateKey key, Entry merged, Entry visible) {
         byte[] value = null;
-        if (key.isShared() && !merged.equals(Entry.ABSENT)) value = StorageCodec.value(new Saved(key, merged, visible));
+        if (key.isShared() && !merged.isAbsent()) value = StorageCodec.value(new Saved(key, merged, visible));
         else if (!key.isShared() && merged.hasValue())
             value = merged.latest().value().bytes();
         return new StorageRecord(StorageCodec.key(key), value);

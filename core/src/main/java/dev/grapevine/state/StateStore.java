@@ -81,7 +81,7 @@ public final class StateStore {
     /** Returns the visible entry of a key, including a tombstone; null if there is none. */
     public @Nullable Entry get(StateKey key) {
         Entry entry = visible.table.get(key);
-        return entry.equals(Entry.ABSENT) ? null : entry;
+        return entry.isAbsent() ? null : entry;
     }
 
     /** Returns a copy of a key's {@linkplain Entry#latest latest} visible value; null if there is none. */
@@ -252,7 +252,7 @@ public final class StateStore {
         if (deletesToRepeat.isEmpty()) return false;
         boolean any = false;
         for (StateKey key : deletesToRepeat) {
-            if (getMerged(key).equals(Entry.ABSENT)) continue;
+            if (getMerged(key).isAbsent()) continue;
             long version = nextVersion(localOrigin);
             write(localOrigin, key, entry -> entry.with(localOrigin, version));
             any = true;
@@ -315,7 +315,7 @@ public final class StateStore {
     /**
      * Merges a segment of another store's updates, even if earlier ones are missing.
      *
-     * @param keysInMessage the keys in earlier segments of the same message
+     * @param keysInMessage the keys with several origins in earlier segments of the same message
      */
     void apply(Segment segment, Set<StateKey> keysInMessage) {
         OriginLog log = logs.of(segment.origin());
@@ -325,7 +325,7 @@ public final class StateStore {
         for (Segment.Item item : segment.items()) {
             Entry entry = item.entry();
             if (entry != null) {
-                keysInMessage.add(item.key());
+                if (entry.context().size() > 1) keysInMessage.add(item.key()); // others are in no later segment
                 merge(item.key(), entry); // even if it was read before: later segments may refer to it
             } else if (item.version() > log.maxVersion && !keysInMessage.contains(item.key())) {
                 // The segment that carried this entry was ignored. The entry may have overwritten anything that is
@@ -357,11 +357,7 @@ public final class StateStore {
 
     /** Replaces a key's merged entry, and makes it visible if all its bytes are available. */
     void replace(StateKey key, Entry before, Entry merged) {
-        for (Sibling sibling : merged.siblings()) {
-            ContentId id = sibling.value().id();
-            if (id != null && sibling.value().isPresent()) onValueArrived(id, sibling.value());
-        }
-        Entry after = largeValues.withLoadedValues(merged);
+        Entry after = merged.isSmall() ? merged : shareLargeValues(merged);
         largeValues.onReplaced(key, before, after);
         boolean isComplete = after.isComplete();
         visible.markCurrent(key);
@@ -384,9 +380,18 @@ public final class StateStore {
         else lostValues.update(key, before);
     }
 
+    /** Takes the bytes of large values that an entry brings, and returns it with those that the store has. */
+    private Entry shareLargeValues(Entry entry) {
+        for (Sibling sibling : entry.siblings()) {
+            ContentId id = sibling.value().id();
+            if (id != null && sibling.value().isPresent()) onValueArrived(id, sibling.value());
+        }
+        return largeValues.withLoadedValues(entry);
+    }
+
     private void replaceId(long rowId, StateKey key, Entry before, Entry after) {
-        if (!before.equals(Entry.ABSENT)) ids.remove(before.id(key));
-        if (!after.equals(Entry.ABSENT)) ids.put(after.id(key), rowId);
+        if (!before.isAbsent()) ids.remove(before.id(key));
+        if (!after.isAbsent()) ids.put(after.id(key), rowId);
     }
 
     /** Stores the bytes of a large value and makes the entries that waited for it visible. */
@@ -457,16 +462,13 @@ public final class StateStore {
     void reconcile(StateKey key, Entry remote, VersionVector remoteCompleted) {
         Entry before = getMerged(key);
         Entry after = before.withoutOverwritten(remote, remoteCompleted).merge(remote, this::isCompleted);
-        if (remote.equals(Entry.ABSENT)
-                && after.isTombstone()
-                && after.context().isCoveredBy(remoteCompleted::covers)) {
-            if (!before.equals(Entry.ABSENT)) collect(key, before, Entry.ABSENT);
+        if (remote.isAbsent() && after.isTombstone() && after.context().isCoveredBy(remoteCompleted::covers)) {
+            if (!before.isAbsent()) collect(key, before, Entry.ABSENT);
             return;
         }
         // A stale copy of a tombstone that was already collected.
-        boolean wasCollected = before.equals(Entry.ABSENT)
-                && after.isTombstone()
-                && after.context().isCoveredBy(this::isCompleted);
+        boolean wasCollected =
+                before.isAbsent() && after.isTombstone() && after.context().isCoveredBy(this::isCompleted);
         if (!after.equals(before) && !wasCollected) replace(key, before, remote, after);
     }
 

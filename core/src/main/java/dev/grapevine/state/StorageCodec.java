@@ -84,7 +84,7 @@ final class StorageCodec {
         if (single != null && single.value().isSmall()) return singleWrite(single);
         Fields out = Fields.growingWriter();
         item.merged().visitFields(out, item.key());
-        if (item.merged().isComplete() || item.visible().equals(Entry.ABSENT)) return out.toByteArray();
+        if (item.merged().isComplete() || item.visible().isAbsent()) return out.toByteArray();
         Fields visibleOut = Fields.growingWriter(); // interning restarts
         item.visible().visitFields(visibleOut, item.key());
         for (Sibling sibling : item.visible().siblings())

@@ -24,8 +24,8 @@ final class VersionIndex {
         int size;
 
         Leaf(long lowerBound) {
- this.lowerBound = lowerBound;
- }
+            this.lowerBound = lowerBound;
+        }
 
         int search(long version) {
             if (size == 0 || version > versions[size - 1]) return -size - 1;

@@ -54,11 +54,11 @@ final class VisibleEntries {
     /** Like {@link #put(StateKey, Entry)}, for a caller that has the key's row id. */
     void put(long rowId, StateKey key, Entry after) {
         Entry before = table.entry(rowId);
-        if (after.equals(Entry.ABSENT) && !isPending.test(key)) table.remove(rowId, key);
+        if (after.isAbsent() && !isPending.test(key)) table.remove(rowId, key);
         else table.set(rowId, key, after);
         if (before.hasValue() != after.hasValue())
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
-        if (before.siblings().equals(after.siblings())) return;
+        if (before.hasSiblingsOf(after)) return;
         contentHash ^= before.contentHash(key) ^ after.contentHash(key);
         changes.add(new Changed(key, before, after));
     }

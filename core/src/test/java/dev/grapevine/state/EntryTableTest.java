@@ -27,7 +27,8 @@ class EntryTableTest {
         for (int step = 0; step < 6000; step++) {
             StateKey key = key(random);
             assertSame(table.get(key), model.getOrDefault(key, Entry.ABSENT));
-            assertThat(table.latestValue(key)).isEqualTo(model.getOrDefault(key, Entry.ABSENT).latestValue());
+            assertThat(table.latestValue(key))
+                    .isEqualTo(model.getOrDefault(key, Entry.ABSENT).latestValue());
             long rowId = table.reserve(key);
             assertThat(rowId).isEqualTo(rowIds.computeIfAbsent(key, absent -> rowId));
             if (step / 2000 == 1 || random.nextInt(5) == 0) {

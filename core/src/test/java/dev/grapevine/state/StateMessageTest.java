@@ -55,6 +55,11 @@ class StateMessageTest {
                                         List.of(
                                                 new Segment.Item(3, shared, siblings),
                                                 new Segment.Item(4, shared, single),
+                                                new Segment.Item(
+                                                        5,
+                                                        shared,
+                                                        Entry.ofSingleWrite(
+                                                                new Sibling(A, 5, 1L << 40, small.value()))),
                                                 new Segment.Item(6, shared, null))),
                                 new Segment(
                                         NODE_STATE, 0, 2, 0, 1, List.of(new Segment.Item(2, nodeStateKey, tombstone)))),

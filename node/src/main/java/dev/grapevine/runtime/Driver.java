@@ -1,6 +1,5 @@
 package dev.grapevine.runtime;
 
-import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import java.io.IOException;
@@ -12,6 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +89,13 @@ public interface Driver extends AutoCloseable {
      * @param reader must not modify the machine
      */
     <T> T read(Supplier<T> reader);
+
+    /**
+     * Precedes a read of something that the machine publishes safely, and which therefore needs no {@link #read}.
+     *
+     * @throws IllegalStateException if this thread may not use the driver, as in a simulation
+     */
+    default void checkCaller() {}
 
     /**
      * Blocks until a condition holds. It is re-evaluated on the calling thread after each change ({@link

@@ -1,6 +1,5 @@
 package dev.grapevine.testkit;
 
-import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
@@ -26,6 +25,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -158,6 +158,11 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     public <T> T read(Supplier<T> reader) {
         time.check();
         return reader.get();
+    }
+
+    @Override
+    public void checkCaller() {
+        time.check();
     }
 
     @Override

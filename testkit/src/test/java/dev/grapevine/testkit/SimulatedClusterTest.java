@@ -272,6 +272,16 @@ class SimulatedClusterTest {
     }
 
     @Test
+    void foreignThreadsCannotReadReplicatedState() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            var map = cluster.node(0).state().lwwMap("x");
+            assertThatThrownBy(() -> CompletableFuture.runAsync(() -> map.get("k"), task -> new Thread(task).start())
+                            .join())
+                    .hasMessageContaining("does not belong to the simulation");
+        }
+    }
+
+    @Test
     void foreignThreadsAreRejected() throws Exception {
         try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
             List<Throwable> thrown = new ArrayList<>();
