@@ -130,6 +130,12 @@ final class EventLogger {
                         "lost messages " + lost.first() + " to " + lost.last() + " from "
                                 + lost.publisher().origin() + " on topic "
                                 + lost.publisher().topic());
+            case TopicEvent.CutOff cutOff ->
+                write(
+                        Level.WARN,
+                        "the member at " + cutOff.member() + " is too slow for topic "
+                                + cutOff.publisher().topic() + "; "
+                                + cutOff.publisher().origin() + " no longer waits for it, so it may lose messages");
             case StateEvent.ValueLost value -> {
                 LostValue lost = LostValue.of(value);
                 write(

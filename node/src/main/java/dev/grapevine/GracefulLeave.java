@@ -29,7 +29,7 @@ final class GracefulLeave {
     private @Nullable CompletableFuture<LeaveResult> drained; // guarded by this
     private @Nullable CompletableFuture<LeaveResult> left; // guarded by this
 
-    /** @param handOff starts the hand-off of ring keys; idempotent */
+    /** @param handOff hands off ring keys, and then passes buffered writes to the machine; idempotent */
     GracefulLeave(
             String name,
             Driver driver,

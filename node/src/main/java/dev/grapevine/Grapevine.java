@@ -73,6 +73,7 @@ public final class Grapevine implements AutoCloseable {
     private final EventRouter router;
     private final NodeResources resources;
     private final ListenerRegistry listeners;
+    private final TopicRegistry topics;
     private final ReplicatedState state;
     private final Rpc rpc;
     private final RingRegistry rings;
@@ -105,7 +106,13 @@ public final class Grapevine implements AutoCloseable {
         this.rings = new RingRegistry(name, driver, resources.store());
         RpcDispatcher handlers =
                 new RpcDispatcher(driver, rings, machine.settings().protocols().bufferBytes());
-        this.gracefulLeave = new GracefulLeave(name, driver, listeners, rings::handOff, config.drainTimeout);
+        this.topics = new TopicRegistry(
+                name,
+                driver,
+                router.health()::hasNameConflict,
+                machine.settings().protocols().bufferBytes());
+        this.gracefulLeave = new GracefulLeave(
+                name, driver, listeners, () -> rings.handOff().thenRun(topics::beforeDrain), config.drainTimeout);
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);
         this.rpc = new Rpc(handlers, new OwnerRequests(driver, handlers, rings, this::snapshot));
         router.setInternalHandler(event -> {
@@ -439,7 +446,7 @@ public final class Grapevine implements AutoCloseable {
      * methods.
      */
     public Topic topic(String name) {
-        return new Topic(listeners, driver, name);
+        return new Topic(listeners, topics, name);
     }
 
     /**

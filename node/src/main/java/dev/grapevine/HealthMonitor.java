@@ -69,6 +69,11 @@ final class HealthMonitor {
         return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;
     }
 
+    /** Returns whether another member has this node's name. Thread-safe. */
+    boolean hasNameConflict() {
+        return conflicting != null;
+    }
+
     /** Returns the same list until a path changes. */
     List<PathStatus> degradedPaths() {
         return degradedPaths;

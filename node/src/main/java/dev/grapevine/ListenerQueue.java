@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * are merged by key if it has a {@link Coalescing}, and otherwise dropped and replaced by an {@link EventsLost}.
  * Thread-safe.
  */
-final class ListenerQueue {
+final class ListenerQueue implements ListenerRegistry.Queue {
     private static final int EVENT_OVERHEAD_BYTES = 256; // estimated memory per event besides its payload
     private static final int COALESCE_AFTER_EVENTS = 1_024;
     private static final int EVENTS_PER_TASK = 256; // then other listeners get a turn on an executor with few threads
@@ -42,21 +42,21 @@ final class ListenerQueue {
         this.maxBytes = maxBytes;
     }
 
-    /** Starts calling the listener. {@code executor} must neither block nor run a task on the calling thread. */
-    synchronized void open(Executor executor) {
+    @Override
+    public synchronized void open(Executor executor) {
         this.executor = executor;
         schedule();
     }
 
-    /** Stops calling the listener. */
-    synchronized void close() {
+    @Override
+    public synchronized void close() {
         executor = null;
         queue.clear();
         coalesced.clear();
     }
 
-    /** Queues an event. Returns false if it was dropped. */
-    synchronized boolean offer(Event event) {
+    @Override
+    public synchronized boolean offer(Event event) {
         long bytes = EVENT_OVERHEAD_BYTES + payloadBytes(event);
         boolean isFull = queuedBytes >= maxBytes; // so that an event larger than the limit can pass
         if (coalescing != null && (isFull || queue.size() >= COALESCE_AFTER_EVENTS || !coalesced.isEmpty())) {
@@ -87,7 +87,7 @@ final class ListenerQueue {
 
     private static long payloadBytes(Event event) {
         return switch (event) {
-            case TopicEvent.Delivered message -> message.bytes().length;
+            case TopicEvent.Delivered message -> message.messages().bytes().length;
             case dev.grapevine.rumor.Rumor rumor -> rumor.payload().length;
             case QueryReceived query -> query.payload().length;
             case StateEvent.Changed change -> valueBytes(change.before()) + valueBytes(change.after());

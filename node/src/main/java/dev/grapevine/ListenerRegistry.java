@@ -3,10 +3,12 @@ package dev.grapevine;
 import dev.grapevine.core.Event;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.RuntimeEvent.EventsLost;
+import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -14,14 +16,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The subscriptions of a node. Each has its own {@link ListenerQueue}, so none delays another. Thread-safe. */
+/** The subscriptions of a node. Each has its own {@link Queue}, so none delays another. Thread-safe. */
 final class ListenerRegistry {
     /** An event that this library makes for its typed listeners. {@link Grapevine#listen} does not see it. */
     interface InternalEvent extends Event {}
 
+    /** The bounded queue of one listener, which it calls in order and one event at a time. */
+    interface Queue {
+        /** Starts calling the listener. {@code executor} must neither block nor run a task on the calling thread. */
+        void open(Executor executor);
+
+        /** Stops calling the listener. */
+        void close();
+
+        /** Queues an event. Returns false if it was dropped. */
+        boolean offer(Event event);
+    }
+
     /** @param onDrop called when the queue has no room for an event, possibly on the event loop */
-    private record Subscriber(
-            String description, Predicate<Event> filter, ListenerQueue queue, Consumer<Event> onDrop) {}
+    private record Subscriber(String description, Predicate<Event> filter, Queue queue, Consumer<Event> onDrop) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
@@ -50,7 +63,7 @@ final class ListenerRegistry {
      * @param filter runs on the event loop, so it must not call application code
      */
     Subscription add(String description, Predicate<Event> filter, Consumer<? super Event> listener) {
-        return add(description, filter, listener, event -> {});
+        return add(description, filter, new ListenerQueue(listener, null, maxQueueBytes), event -> {});
     }
 
     /** Adds a listener for events of one type; {@code onLost} gets the number of dropped ones, in their place. */
@@ -62,10 +75,9 @@ final class ListenerRegistry {
         });
     }
 
-    /** Like {@link #add(String, Predicate, Consumer)}; {@code onDrop} gets each dropped event, on the event loop. */
-    Subscription add(
-            String description, Predicate<Event> filter, Consumer<? super Event> listener, Consumer<Event> onDrop) {
-        return add(new Subscriber(description, filter, new ListenerQueue(listener, null, maxQueueBytes), onDrop));
+    /** Adds a listener with a queue of its own kind; {@code onDrop} gets each dropped event, on the event loop. */
+    Subscription add(String description, Predicate<Event> filter, Queue queue, Consumer<Event> onDrop) {
+        return add(new Subscriber(description, filter, queue, onDrop));
     }
 
     /** Adds a listener that loses nothing: if it falls behind, events with the same key are merged. */
@@ -104,11 +116,14 @@ final class ListenerRegistry {
 
     private void offer(Subscriber subscriber, Event event) {
         if (!subscriber.filter().test(event)) return;
+        int count =
+                event instanceof TopicEvent.Delivered batch ? batch.messages().count() : 1;
         if (subscriber.queue().offer(event)) {
-            queued++;
+            queued += count;
             return;
         }
-        long total = ++dropped;
+        dropped += count;
+        long total = dropped;
         if (driver != null && driver.nowNanos() >= nextLogNanos) {
             nextLogNanos = driver.nowNanos() + LOG_INTERVAL_NANOS;
             driver.executor() // an appender may block

@@ -65,12 +65,14 @@ public final class Topic {
         private static final long MIN_POLL_NANOS = 4_000_000;
         private static final long MAX_POLL_NANOS = 1_000_000_000;
 
-        private final PublisherId publisher;
+        private final PublisherId topic;
         private final long sequence;
+        private final CompletableFuture<TopicCommand.Published> batch;
         private final Driver driver;
 
-        private Publication(PublisherId publisher, long sequence, Driver driver) {
-            this.publisher = publisher;
+        Publication(PublisherId topic, long sequence, CompletableFuture<TopicCommand.Published> batch, Driver driver) {
+            this.topic = topic;
+            this.batch = batch;
             this.sequence = sequence;
             this.driver = driver;
         }
@@ -92,8 +94,12 @@ public final class Topic {
         }
 
         private CompletableFuture<TopicCommand.Delivery> count() {
-            return driver.command(
-                    new TopicCommand.CountDeliveries(publisher, sequence), TopicCommand.Delivery.class::cast);
+            return batch.thenComposeAsync(
+                    sent -> driver.command(
+                            new TopicCommand.CountDeliveries(
+                                    sent.publisher(), sent.end().number()),
+                            TopicCommand.Delivery.class::cast),
+                    driver.executor());
         }
 
         /** Like {@link #deliveredToAll(Duration)}, with a timeout of 30 seconds. */
@@ -109,7 +115,7 @@ public final class Topic {
          *     it does if the message expires meanwhile. Otherwise it fails like {@link #delivery}
          */
         public CompletableFuture<Delivery> deliveredToAll(Duration timeout) {
-            if (publisher.guarantee() == Guarantee.BEST_EFFORT)
+            if (topic.guarantee() == Guarantee.BEST_EFFORT)
                 return CompletableFuture.failedFuture(
                         new RejectedException("BEST_EFFORT messages are not acknowledged; use RELIABLE or FIFO"));
             long startNanos = driver.nowNanos();
@@ -136,7 +142,7 @@ public final class Topic {
 
         private ClusterTimeoutException notDelivered(String when, TopicCommand.Delivery last) {
             return new ClusterTimeoutException(
-                    "message " + sequence + " on topic " + publisher.topic() + " was not acknowledged by all members "
+                    "message " + sequence + " on topic " + topic.topic() + " was not acknowledged by all members "
                             + when + (last.isJoining() ? ": no seed has responded yet" : ""),
                     last.missing());
         }
@@ -146,32 +152,29 @@ public final class Topic {
     private record Skipped(PublisherId publisher, long first, long last) implements ListenerRegistry.InternalEvent {}
 
     private final ListenerRegistry listeners;
-    private final Driver driver;
-    private final String name;
-    private final Guarantee guarantee;
-    private final int retentionMillis;
+    private final TopicRegistry registry;
+    private final PublisherId id; // the name and the settings for publishing
+    private volatile @Nullable PublishBuffer buffer; // saves a lookup per message
 
-    Topic(ListenerRegistry listeners, Driver driver, String name) {
-        this(listeners, driver, name, Guarantee.RELIABLE, 60_000);
+    Topic(ListenerRegistry listeners, TopicRegistry registry, String name) {
+        this(listeners, registry, name, Guarantee.RELIABLE, 60_000);
     }
 
-    private Topic(ListenerRegistry listeners, Driver driver, String name, Guarantee guarantee, int retentionMillis) {
-        new PublisherId(name, "x", 0, guarantee, retentionMillis); // validates the arguments
+    private Topic(
+            ListenerRegistry listeners, TopicRegistry registry, String name, Guarantee guarantee, int retentionMillis) {
+        this.id = new PublisherId(name, "-", 0, guarantee, retentionMillis);
         this.listeners = listeners;
-        this.driver = driver;
-        this.name = name;
-        this.guarantee = guarantee;
-        this.retentionMillis = retentionMillis;
+        this.registry = registry;
     }
 
     /** Returns the topic's name. */
     public String name() {
-        return name;
+        return id.topic();
     }
 
     /** Returns the guarantee for messages published through this object. */
     public Guarantee guarantee() {
-        return guarantee;
+        return id.guarantee();
     }
 
     /**
@@ -179,7 +182,7 @@ public final class Topic {
      * Guarantee#RELIABLE}.
      */
     public Topic withGuarantee(Guarantee guarantee) {
-        return new Topic(listeners, driver, name, guarantee, retentionMillis);
+        return new Topic(listeners, registry, name(), guarantee, id.retentionMillis());
     }
 
     /**
@@ -191,7 +194,7 @@ public final class Topic {
     public Topic withRetention(Duration retention) {
         if (retention.isNegative() || retention.toMillis() > PublisherId.MAX_RETENTION_MILLIS)
             throw new IllegalArgumentException("retention must be between zero and one day: " + retention);
-        return new Topic(listeners, driver, name, guarantee, (int) retention.toMillis());
+        return new Topic(listeners, registry, name(), guarantee(), (int) retention.toMillis());
     }
 
     /** Publishes a UTF-8 string; see {@link #publish(byte[])}. */
@@ -203,37 +206,35 @@ public final class Topic {
      * Publishes a message of up to 64 MiB to all members, including this node. Small messages are pushed along the
      * tree; large ones are fetched from peers in checksummed chunks.
      *
-     * @return completes once the message is sent. This is the backpressure: it is delayed while this node's neighbors
-     *     have too many unacknowledged messages. Fails with {@link RejectedException} if the publish queue is full
+     * <p>Messages that are published while the node is busy sending share a batch. None waits for a batch to fill.
+     *
+     * @return completes once the message is accepted for sending, usually before this method returns. This is the
+     *     backpressure: it is delayed while a member or a subscriber is too far behind, for up to 10 seconds each, and
+     *     while the network is slower than the publisher. Fails with {@link RejectedException} if a {@linkplain
+     *     Grapevine.Builder#heapBytes buffer} of messages is waiting already
      * @throws IllegalArgumentException above 64 MiB
      */
     public CompletableFuture<Publication> publish(byte[] bytes) {
-        TopicCommand command = new TopicCommand.Publish(name, guarantee, retentionMillis, bytes.clone());
-        return driver.command(command, result -> {
-            TopicCommand.Published published = (TopicCommand.Published) result;
-            return new Publication(published.publisher(), published.sequence(), driver);
-        });
+        for (PublishBuffer current = buffer; ; buffer = current = registry.buffer(id)) {
+            CompletableFuture<Publication> result = current == null ? null : current.publish(bytes);
+            if (result != null) return result;
+        }
     }
 
     /**
      * Adds a listener for all future messages on this topic, each delivered once. Messages wait for it in its own
-     * queue; see {@link Grapevine.Builder#heapBytes}. Those that do not fit are dropped and reported to {@link #onLost}.
+     * queue; see {@link Grapevine.Builder#heapBytes}. When that is half full, the topic's {@link Guarantee#RELIABLE} and
+     * {@link Guarantee#FIFO} publishers on all members wait for it. If it has not caught up after 10 seconds they go on,
+     * and messages that do not fit are dropped and reported to {@link #onLost}.
      */
     public Subscription subscribe(Consumer<? super Message> listener) {
         return listeners.add(
                 toString(),
                 event -> event instanceof TopicEvent.Delivered delivered && isThisTopic(delivered.publisher()),
-                event -> {
-                    if (event instanceof TopicEvent.Delivered delivered)
-                        listener.accept(new Message(
-                                delivered.publisher().origin(),
-                                delivered.sequence(),
-                                delivered.bytes().clone(),
-                                driver.instant(delivered.atNanos())));
-                },
+                registry.newSubscriberQueue(name(), listener),
                 dropped -> {
-                    if (dropped instanceof TopicEvent.Delivered message)
-                        listeners.publish(new Skipped(message.publisher(), message.sequence(), message.sequence()));
+                    if (dropped instanceof TopicEvent.Delivered batch)
+                        listeners.publish(new Skipped(batch.publisher(), batch.firstSequence(), batch.lastSequence()));
                 });
     }
 
@@ -254,7 +255,7 @@ public final class Topic {
     }
 
     private boolean isThisTopic(PublisherId publisher) {
-        return publisher.topic().equals(name);
+        return publisher.topic().equals(name());
     }
 
     private static @Nullable Skipped rangeOf(Event event) {
@@ -275,6 +276,6 @@ public final class Topic {
 
     @Override
     public String toString() {
-        return "topic " + name;
+        return "topic " + name();
     }
 }

@@ -1,6 +1,9 @@
 package dev.grapevine.bench;
 
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.topic.Batch;
+import dev.grapevine.topic.Messages;
+import dev.grapevine.topic.Position;
 import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicMessage;
 import dev.grapevine.transfer.Content;
@@ -29,10 +32,15 @@ import org.openjdk.jmh.annotations.Warmup;
 public class TopicBenchmark {
     private static final PublisherId SOURCE = new PublisherId("topic", "publisher", 1, Guarantee.RELIABLE, 60_000);
 
-    private final TopicMessage payload =
-            new TopicMessage.Payload(SOURCE.key(), SOURCE, 1_000, 3, 2, false, new byte[128], null);
+    private final TopicMessage payload = new TopicMessage.Payload(
+            SOURCE.key(),
+            SOURCE,
+            3,
+            2,
+            false,
+            new Batch(new Position(1_000, 1_000, 384_000), Messages.of(new byte[128]), null));
     private final TopicMessage ack =
-            new TopicMessage.Ack(List.of(new TopicMessage.Acked(SOURCE.key(), 1_000, List.of())));
+            new TopicMessage.Ack(List.of(new TopicMessage.Acked(SOURCE.key(), 1_000, List.of(), 1 << 24)));
     private final TopicMessage chunk = new TopicMessage.Transfer(new TransferMessage.Chunk(
             Content.of(new byte[ContentId.CHUNK_BYTES]).id(), 0, new byte[ContentId.CHUNK_BYTES]));
     private final ByteBuffer outgoing = ByteBuffer.allocate(ContentId.CHUNK_BYTES + 64);

@@ -238,6 +238,9 @@ public final class NodeMachine implements Machine {
     /** Returns whether the command is unavailable during a name conflict. Address changes remain possible. */
     private static boolean needsCluster(Command command) {
         return !(command instanceof RingCommand
+                || command instanceof TopicCommand.Publish publish && publish.isOnCredit()
+                || command instanceof TopicCommand.Pause
+                || command instanceof TopicCommand.Resume
                 || command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.Leave
                 || command instanceof Drain.Start

@@ -31,7 +31,6 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
 
     private static final int FANOUT = 8;
     private static final long SECOND_NANOS = 1_000_000_000L;
-    private static final long BATCH_INTERVAL_NANOS = 1_000_000;
     private static final long WHOLE_RING = -1; // unsigned; excludes this node's own position
 
     /** Broadcasts a message of the protocol {@code number}. Never completes. */
@@ -65,7 +64,6 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
     private final long bytesPerSecond;
     private final boolean plaintext;
     private long flushAtNanos = Long.MAX_VALUE;
-    private long nextPacketNanos = Long.MIN_VALUE; // earliest time of the next batch
     private long windowStartNanos;
     private long forwardedBytes; // in the current second
 
@@ -103,7 +101,6 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
                 });
                 outbox.clear();
                 flushAtNanos = Long.MAX_VALUE;
-                nextPacketNanos = context.nowNanos() + BATCH_INTERVAL_NANOS;
             }
             default -> {}
         }
@@ -142,7 +139,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
             Address to = children[branch];
             if (to == null) continue;
             copies++;
-            if (outbox.isEmpty()) flushAtNanos = Math.max(context.nowNanos(), nextPacketNanos);
+            if (outbox.isEmpty()) flushAtNanos = context.nowNanos();
             outbox.computeIfAbsent(to, key -> new ArrayList<>())
                     .add(new Message(message.origin(), end - nearest[branch] - 1, message.number(), message.message()));
             end = nearest[branch];

@@ -2,7 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Available;
 import dev.grapevine.topic.TopicMessage.Gone;
@@ -16,20 +16,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects and requests missing messages: first from peers that announced them, and finally by anti-entropy from any
+ * Detects and requests missing batches: first from peers that announced them, and finally by anti-entropy from any
  * member.
  */
 final class GapRepair {
+    /** The longest that a node waits for its parent to push a batch that others have announced. */
+    static final long MAX_LAG_NANOS = 3_000_000_000L;
+
     private static final int MAX_MISSING = 20_000;
     private static final int MAX_ANNOUNCERS = 8;
     private static final int MAX_ATTEMPTS = 10;
     private static final int MISSES_TO_GRAFT = 2;
     private static final int MAX_GAP = 512;
     private static final int MAX_GRAFTS = 1_024;
-    private static final int CATCH_UP_BATCH = 64; // messages per request
+    private static final int BATCHES_PER_REQUEST = 64;
     private static final int LOGS_PER_HASH = 16;
 
-    /** The repair state of one missing message. */
+    /** The repair state of one missing batch. */
     static final class Missing {
         final List<Address> announcers = new ArrayList<>(2); // peers that have it
         final long sinceNanos;
@@ -46,16 +49,17 @@ final class GapRepair {
         }
     }
 
-    /** A catch-up request for messages up to {@code last}, to a peer that has them up to {@code watermark}. */
+    /** A catch-up request for batches up to {@code last}, to a peer that has them up to {@code watermark}. */
     private record CatchUpRequest(Address peer, long atNanos, long last, long watermark) {}
 
     /** The members that report a gap as evicted, and the range that they all agree on. */
-    private record LossReport(long low, long last, List<Address> reporters) {}
+    private record LossReport(long low, Position last, List<Address> reporters) {}
 
     private final TopicContext context;
     private final MessageStore store;
     private final OutageTracker outages;
-    private final LinkedHashMap<MessageId, Missing> missing = new LinkedHashMap<>();
+    private final FlowControl flow;
+    private final LinkedHashMap<BatchId, Missing> missing = new LinkedHashMap<>();
     private final LinkedHashMap<Long, Long> pendingGrafts =
             new LinkedHashMap<>(); // when a graft was sent, by publisher
     private final LinkedHashMap<Long, LossReport> lossReports = new LinkedHashMap<>();
@@ -68,17 +72,18 @@ final class GapRepair {
     long digestUntilNanos = Long.MAX_VALUE; // when the digest may change without any input
     int digest;
 
-    GapRepair(TopicContext context, MessageStore store, OutageTracker outages) {
+    GapRepair(TopicContext context, MessageStore store, OutageTracker outages, FlowControl flow) {
         this.context = context;
         this.store = store;
         this.outages = outages;
+        this.flow = flow;
     }
 
-    // ---- single messages
+    // ---- single batches
 
-    /** Records that {@code from} has a message that this node lacks. Returns null if too many are missing. */
+    /** Records that {@code from} has a batch that this node lacks. Returns null if too many are missing. */
     @Nullable
-    Missing addMissing(MessageId id, Address from, long delayNanos) {
+    Missing addMissing(BatchId id, Address from, long delayNanos) {
         Missing entry = missing.get(id);
         if (entry == null) {
             if (missing.size() >= MAX_MISSING) return null;
@@ -90,12 +95,12 @@ final class GapRepair {
         return entry;
     }
 
-    /** Requests a message from {@code from} with a graft, unless another request is pending. */
-    boolean requestWithGraft(MessageId id, Address from) {
+    /** Requests a batch from {@code from} with a graft, unless another request is pending. */
+    boolean requestWithGraft(BatchId id, Address from) {
         Missing existing = missing.get(id);
         if (existing != null && existing.requestedFrom != null) return false;
         Long graftSentNanos = pendingGrafts.get(id.publisher());
-        // The pending graft will bring this message too.
+        // The pending graft will bring this batch too.
         if (graftSentNanos != null
                 && context.nowNanos - graftSentNanos < context.adaptiveTimeout(context.settings.ackTimeoutNanos()))
             return false;
@@ -104,28 +109,28 @@ final class GapRepair {
         if (pendingGrafts.size() > MAX_GRAFTS) pendingGrafts.pollFirstEntry();
         pendingGrafts.put(id.publisher(), context.nowNanos);
         PublisherLog log = context.logs.get(id.publisher());
-        // Later messages may be in flight to others before the new parent receives the graft.
-        boolean newest = log == null || id.sequence() >= log.highestSequence;
-        request(id, newest ? id.sequence() + CATCH_UP_BATCH - 1 : id.sequence(), entry, from, true);
+        // Later batches may be in flight to others before the new parent receives the graft.
+        boolean newest = log == null || id.number() >= log.highest;
+        request(id, newest ? id.number() + BATCHES_PER_REQUEST - 1 : id.number(), entry, from, true);
         return true;
     }
 
     /**
-     * Requests a message that only {@code from} will deliver, unless a request was just sent.
+     * Requests a batch that only {@code from} will deliver, unless a request was just sent.
      *
-     * @param graft whether to ask for eager push of the following messages
+     * @param graft whether to ask for eager push of the following batches
      */
-    void requestAgain(MessageId id, Address from, boolean graft) {
+    void requestAgain(BatchId id, Address from, boolean graft) {
         Missing entry = addMissing(id, from, context.settings.ackTimeoutNanos());
         if (entry == null) return;
         // The response may be in flight. If not, the timer retries.
         boolean justRequested = entry.requestedFrom != null
                 && context.nowNanos - entry.requestedNanos
                         < context.adaptiveTimeout(context.settings.requestTimeoutNanos() / 2);
-        if (!justRequested) request(id, id.sequence(), entry, from, graft && context.neighbors.contains(from));
+        if (!justRequested) request(id, id.number(), entry, from, graft && context.neighbors.contains(from));
     }
 
-    private void request(MessageId id, long last, Missing entry, Address peer, boolean graft) {
+    private void request(BatchId id, long last, Missing entry, Address peer, boolean graft) {
         entry.requestedFrom = peer;
         entry.requestedNanos = context.nowNanos;
         entry.graft = graft;
@@ -133,27 +138,25 @@ final class GapRepair {
         PublisherLog log = context.logs.get(id.publisher());
         PublisherLog.Link link = log == null ? null : log.linkOrNull(peer);
         if (graft && link != null) link.prunedNanos = Long.MIN_VALUE; // accept pushes from this peer again
-        context.send(peer, new TopicMessage.Want(id.publisher(), id.sequence(), last, graft));
+        context.send(peer, new TopicMessage.Want(id.publisher(), id.number(), last, graft));
         long timeout =
                 context.adaptiveTimeout(context.settings.requestTimeoutNanos()) << Math.clamp(entry.attempts - 5, 0, 4);
         context.timers.set(id, context.nowNanos + timeout);
     }
 
-    void onMissingTimeout(MessageId id) {
+    void onMissingTimeout(BatchId id) {
         Missing entry = missing.get(id);
         if (entry == null) return;
         PublisherLog log = context.logs.get(id.publisher());
         if (entry.announcers.isEmpty()
                 || entry.attempts >= MAX_ATTEMPTS
-                || log != null && (log.local || log.hasSeen(id.sequence()))) {
+                || log != null && (log.local || log.hasSeen(id.number()))) {
             missing.remove(id); // later announcements and comparisons can find it again
             return;
         }
-        if (log != null
-                && entry.attempts == 0
-                && log.pushedNanos > entry.sinceNanos
-                && context.nowNanos < entry.graceUntilNanos) {
-            context.timers.set(id, entry.graceUntilNanos);
+        long waitUntilNanos = log == null || entry.attempts > 0 ? 0 : pushExpectedUntilNanos(log, id, entry);
+        if (context.nowNanos < waitUntilNanos) {
+            context.timers.set(id, waitUntilNanos);
             return;
         }
         Address next = choosePeer(entry, log == null ? null : log.parent);
@@ -166,7 +169,18 @@ final class GapRepair {
             graft = isNotParent && log.misses >= MISSES_TO_GRAFT;
             if (isNotParent) log.misses++;
         }
-        request(id, id.sequence(), entry, next, graft && context.neighbors.contains(next));
+        request(id, id.number(), entry, next, graft && context.neighbors.contains(next));
+    }
+
+    /**
+     * Returns until when the parent may still push a batch. It pushes in order, so while it makes progress a later batch
+     * is in its queue, and a copy from elsewhere would only add to the load.
+     */
+    private long pushExpectedUntilNanos(PublisherLog log, BatchId id, Missing entry) {
+        if (log.pushedNanos <= entry.sinceNanos) return 0;
+        if (id.number() < log.highest) return entry.graceUntilNanos;
+        long stalledNanos = log.pushedNanos + context.adaptiveTimeout(context.settings.graftTimeoutNanos());
+        return Math.max(entry.graceUntilNanos, Math.min(stalledNanos, entry.sinceNanos + MAX_LAG_NANOS));
     }
 
     // Chooses the peer to ask: the parent, otherwise the nearest announcer. Retries go round robin.
@@ -180,7 +194,7 @@ final class GapRepair {
     }
 
     /**
-     * Handles a burst that stopped before these announced messages, which suggests that an ancestor has died. Unless
+     * Handles a burst that stopped before these announced batches, which suggests that an ancestor has died. Unless
      * the parent resumes, they are requested early; nodes closer to the root go first.
      */
     void onBurstStalled(PublisherLog log, long first, long last) {
@@ -188,8 +202,8 @@ final class GapRepair {
                 + Math.min(log.hops, 32) * context.settings.ackDelayNanos()
                 + 2 * log.lagNanos;
         long due = context.nowNanos + context.adaptiveTimeout(waitNanos);
-        for (long sequence = first; sequence <= last; sequence++) {
-            MessageId id = new MessageId(log.key, sequence);
+        for (long number = first; number <= last; number++) {
+            BatchId id = new BatchId(log.key, number);
             Missing entry = missing.get(id);
             if (entry == null || entry.attempts > 0 || entry.graceUntilNanos != 0) continue;
             entry.graceUntilNanos = context.timers.deadlineNanos(id);
@@ -197,15 +211,15 @@ final class GapRepair {
         }
     }
 
-    /** Handles a pushed message that arrived before its predecessors, which are lost or reordered. */
+    /** Handles a pushed batch that arrived before its predecessors, which are lost or reordered. */
     void onGap(PublisherLog log, long first, long last, Address from) {
-        long start = Math.max(Math.max(first, log.contiguousUpTo + 1), last - MAX_GAP);
+        long start = Math.max(Math.max(first, log.contiguousUpTo() + 1), last - MAX_GAP);
         long due = context.nowNanos + context.adaptiveTimeout(context.settings.ackDelayNanos() / 2);
-        for (long sequence = start; sequence <= last; sequence++) {
-            if (log.outOfOrder.contains(sequence)) continue;
-            MessageId id = new MessageId(log.key, sequence);
+        for (long number = start; number <= last; number++) {
+            if (log.hasSeen(number)) continue;
+            BatchId id = new BatchId(log.key, number);
             Missing entry = addMissing(id, from, context.settings.ackDelayNanos() / 2);
-            // The message was announced, and the tree has evidently lost it. For reliable messages the parent notices
+            // The batch was announced, and the tree has evidently lost it. For reliable batches the parent notices
             // too and retries.
             if (entry != null && entry.attempts == 0 && !log.isReliable() && context.timers.deadlineNanos(id) > due) {
                 entry.announcers.remove(from);
@@ -216,28 +230,28 @@ final class GapRepair {
     }
 
     /**
-     * Handles a requested message. Pipelines the next catch-up request if this batch is nearly done, and takes an RTT
+     * Handles a requested batch. Pipelines the next catch-up request if the last one is nearly done, and takes an RTT
      * sample if the request was not retried.
      */
-    void onResponse(PublisherLog log, long sequence, Address from) {
+    void onResponse(PublisherLog log, long number, Address from) {
         long publisher = log.key;
         CatchUpRequest catchUp = catchUps.get(publisher);
         if (catchUp != null
                 && catchUp.watermark() > catchUp.last()
-                && sequence > catchUp.last() - CATCH_UP_BATCH / 4
+                && number > catchUp.last() - BATCHES_PER_REQUEST / 4
                 && from.equals(catchUp.peer()))
             catchUp(from, new Watermark(publisher, catchUp.watermark()), log, catchUp.last());
-        Missing entry = missing.get(new MessageId(publisher, sequence));
+        Missing entry = missing.get(new BatchId(publisher, number));
         if (entry != null && entry.attempts == 1 && from.equals(entry.requestedFrom))
             context.addDelaySample(context.nowNanos - entry.requestedNanos + context.settings.ackDelayNanos());
     }
 
-    /** Stops repairing a message that has arrived. Returns null if it was not missing. */
+    /** Stops repairing a batch that has arrived. Returns null if it was not missing. */
     @Nullable
-    Missing onReceived(long publisher, long sequence) {
-        Missing entry = missing.isEmpty() ? null : missing.remove(new MessageId(publisher, sequence));
+    Missing onReceived(long publisher, long number) {
+        Missing entry = missing.isEmpty() ? null : missing.remove(new BatchId(publisher, number));
         if (entry == null) return null;
-        context.timers.cancel(new MessageId(publisher, sequence));
+        context.timers.cancel(new BatchId(publisher, number));
         if (entry.graft) pendingGrafts.remove(publisher);
         return entry;
     }
@@ -264,7 +278,7 @@ final class GapRepair {
                 + context.settings.antiEntropyWindowNanos();
     }
 
-    /** Returns whether messages arrived recently enough to run periodic anti-entropy. */
+    /** Returns whether batches arrived recently enough to run periodic anti-entropy. */
     boolean isActive() {
         for (PublisherLog log : context.logs.sequencedValues().reversed()) {
             if (context.nowNanos - log.touchedNanos >= 16 * context.settings.settleNanos()) return false;
@@ -275,7 +289,7 @@ final class GapRepair {
 
     /**
      * Recomputes the digest if anything may have changed. It covers only idle publishers, because under steady traffic
-     * no two nodes ever have the same messages.
+     * no two nodes ever have the same batches.
      */
     void refreshDigest() {
         if (context.nowNanos < digestUntilNanos || context.nowNanos - digestNanos < context.settings.settleNanos() / 8)
@@ -287,7 +301,7 @@ final class GapRepair {
             if (!isInAntiEntropy(log, context.evictedBeforeNanos)) continue;
             long idleNanos = log.touchedNanos + 4 * context.settings.settleNanos();
             boolean isIdle = context.nowNanos >= idleNanos;
-            if (isIdle) hash ^= hash(log, log.contiguousUpTo);
+            if (isIdle) hash ^= hash(log, log.contiguousUpTo());
             digestUntilNanos = Math.min(digestUntilNanos, isIdle ? antiEntropyUntilNanos(log) : idleNanos);
         }
         digest = Long.hashCode(hash);
@@ -299,12 +313,12 @@ final class GapRepair {
 
     // A watermark stops at the first gap. If nobody can fill that, what follows it must be compared separately.
     private List<Available> beyondGap(PublisherLog log) {
-        return log.beyondGap(context.nowNanos - context.settings.settleNanos(), CATCH_UP_BATCH);
+        return log.beyondGap(context.nowNanos - context.settings.settleNanos(), BATCHES_PER_REQUEST);
     }
 
     private long hash(PublisherLog log, long watermark) {
         long hash = Hash.mix(log.key ^ Hash.mix(watermark));
-        for (Available run : beyondGap(log)) hash = Hash.join(hash, Hash.join(run.first(), run.sequence()));
+        for (Available run : beyondGap(log)) hash = Hash.join(hash, Hash.join(run.first(), run.number()));
         return hash;
     }
 
@@ -348,14 +362,14 @@ final class GapRepair {
             context.send(
                     from,
                     beyondGap(log),
-                    TopicMessage.MAX_ENTRIES / CATCH_UP_BATCH,
+                    TopicMessage.MAX_ENTRIES / BATCHES_PER_REQUEST,
                     runs -> new TopicMessage.Announce(Urgency.LAZY, runs));
     }
 
     /**
      * Reminds a returned member of publishers that left anti-entropy early because of an apparent host suspend. If that
      * was only a clock step, the member might otherwise never learn of them. Repeats with backoff for as long as the
-     * monotonic clock would still compare them. Other members are not notified, because they had the messages and may have
+     * monotonic clock would still compare them. Other members are not notified, because they had the batches and may have
      * dropped their logs.
      */
     void remind(Timer.Remind due) {
@@ -389,32 +403,34 @@ final class GapRepair {
     void onWatermark(Address from, Watermark remote) {
         PublisherLog log = context.logs.get(remote.publisher());
         if (log != null && (log.local || !log.isReliable()) || remote.top() == 0) return;
-        if (log != null && remote.top() <= log.contiguousUpTo) return;
+        if (log != null && remote.top() <= log.contiguousUpTo()) return;
         CatchUpRequest before = catchUps.get(remote.publisher());
         if (before != null
                 && !before.peer().equals(from)
                 && context.nowNanos - before.atNanos() < 2 * context.settings.ackTimeoutNanos()) return;
-        // For an unknown publisher, request only the newest messages first. They show whether there are more.
-        catchUp(from, remote, log, log == null ? Math.max(0, remote.top() - CATCH_UP_BATCH) : log.contiguousUpTo);
+        // For an unknown publisher, request only the newest batches first. They show whether there are more.
+        catchUp(
+                from,
+                remote,
+                log,
+                log == null ? Math.max(0, remote.top() - BATCHES_PER_REQUEST) : log.contiguousUpTo());
     }
 
-    /** Requests the first messages that are missing after {@code low}. */
+    /** Requests the first batches that are missing after {@code low}. */
     private void catchUp(Address from, Watermark remote, @Nullable PublisherLog log, long low) {
+        if (log != null && flow.isPaused(log.publisher.topic())) return; // a later comparison continues
         int wanted = 0;
         long end = low;
         long rangeStart = -1;
         long last = Math.min(remote.top(), low + PublisherLog.MAX_AHEAD);
-        for (long sequence = low + 1;
-                sequence <= last + 1 && (wanted < CATCH_UP_BATCH || rangeStart >= 0);
-                sequence++) {
-            boolean isMissing =
-                    sequence <= last && wanted < CATCH_UP_BATCH && (log == null || !log.outOfOrder.contains(sequence));
+        for (long number = low + 1; number <= last + 1 && (wanted < BATCHES_PER_REQUEST || rangeStart >= 0); number++) {
+            boolean isMissing = number <= last && wanted < BATCHES_PER_REQUEST && (log == null || !log.hasSeen(number));
             if (isMissing) {
                 wanted++;
-                end = sequence;
-                if (rangeStart < 0) rangeStart = sequence;
+                end = number;
+                if (rangeStart < 0) rangeStart = number;
             } else if (rangeStart >= 0) {
-                context.send(from, new TopicMessage.Want(remote.publisher(), rangeStart, sequence - 1, false));
+                context.send(from, new TopicMessage.Want(remote.publisher(), rangeStart, number - 1, false));
                 rangeStart = -1;
             }
         }
@@ -426,13 +442,13 @@ final class GapRepair {
         if (catchUps.size() > MAX_MISSING) catchUps.pollFirstEntry();
     }
 
-    /** Requests everything before the first message received from a publisher. */
-    void requestBefore(PublisherLog log, long sequence, Address peer) {
-        context.send(peer, new TopicMessage.Want(log.key, 1, sequence - 1, false));
-        recordCatchUp(log.key, peer, sequence - 1, 0);
+    /** Requests everything before the first batch received from a publisher. */
+    void requestBefore(PublisherLog log, long number, Address peer) {
+        context.send(peer, new TopicMessage.Want(log.key, 1, number - 1, false));
+        recordCatchUp(log.key, peer, number - 1, 0);
     }
 
-    /** Handles a peer's report that it has evicted all messages up to {@code gone.last()}. */
+    /** Handles a peer's report that it has evicted all batches up to {@code gone.last()}. */
     void onGone(Address from, Gone gone) {
         PublisherId publisher = gone.publisher();
         long key = publisher.key();
@@ -447,26 +463,26 @@ final class GapRepair {
             log = store.open(publisher, publishedNanos);
             log.suspendedNanos = suspendedNanos;
         }
-        if (log.local || gone.last() <= log.contiguousUpTo) return;
+        if (log.local || gone.last().number() <= log.contiguousUpTo()) return;
         catchUps.remove(key); // another peer may be asked at once
-        long last = gone.last();
-        // An expired message is gone on all nodes. If the peer only ran out of memory or has a wrong clock, several
-        // members must confirm the loss. If this node has not seen so high a sequence number, several responses are
+        Position last = gone.last();
+        // An expired batch is gone on all nodes. If the peer only ran out of memory or has a wrong clock, several
+        // members must confirm the loss. If this node has not seen so high a batch number, several responses are
         // required, so that one bad packet does no harm. They may all come from one member, which may be the only one
         // left from that time.
         boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos();
-        if (last > log.highestSequence || !expired) {
+        if (last.number() > log.highest || !expired) {
             LossReport report = lossReports.remove(key);
-            if (report == null || report.low() != log.contiguousUpTo)
-                report = new LossReport(log.contiguousUpTo, last, new ArrayList<>());
+            boolean isFirstReport = report == null || report.low() != log.contiguousUpTo();
+            if (report == null || isFirstReport) report = new LossReport(log.contiguousUpTo(), last, new ArrayList<>());
             if (expired || !report.reporters().contains(from))
                 report.reporters().add(from);
-            last = Math.min(last, report.last());
+            if (report.last().number() < last.number()) last = report.last();
             int requiredReports = expired ? TopicContext.LOSS_CONFIRMATIONS : context.requiredLossConfirmations();
             if (report.reporters().size() < requiredReports) {
-                lossReports.put(key, new LossReport(log.contiguousUpTo, last, report.reporters()));
-                if (expired)
-                    context.send(from, new TopicMessage.Want(key, last, last, false)); // triggers the next response
+                lossReports.put(key, new LossReport(log.contiguousUpTo(), last, report.reporters()));
+                if (expired) requestOne(log, from, last.number()); // triggers the next response
+                else if (isFirstReport) askOthers(log, from);
                 backoffShift = 0; // so that anti-entropy soon finds another reporter
                 if (lossReports.size() > MAX_MISSING) lossReports.pollFirstEntry();
                 return;
@@ -474,10 +490,20 @@ final class GapRepair {
         }
         log.newestNanos = Math.max(log.newestNanos, publishedNanos - suspendedNanos);
         log.onEvicted(publishedNanos, suspendedNanos);
-        if (last > log.highestSequence) log.lossReportedNanos = context.nowNanos;
-        // Messages from before this node joined are not a loss, unless they leave a hole in what it delivered.
+        if (last.number() > log.highest) log.lossReportedNanos = context.nowNanos;
+        // Batches from before this node joined are not a loss, unless they leave a hole in what it delivered.
         if (publishedNanos < context.joinedNanos && !log.gapFollowsMessage() || publishedNanos <= log.sinceNanos)
             store.skip(log, last);
         else store.reportLostUpTo(log, last);
+    }
+
+    // Anti-entropy would find the other reporters too, but under load the buffers turn over many times meanwhile.
+    private void askOthers(PublisherLog log, Address reporter) {
+        for (Address peer : context.neighbors)
+            if (!peer.equals(reporter)) requestOne(log, peer, log.contiguousUpTo() + 1);
+    }
+
+    private void requestOne(PublisherLog log, Address peer, long number) {
+        context.send(peer, new TopicMessage.Want(log.key, number, number, false));
     }
 }

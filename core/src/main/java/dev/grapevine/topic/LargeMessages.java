@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class LargeMessages implements ContentTransfer.Owner {
     /** A message whose fetch has ended: the content either {@code arrived} or is lost on all members. */
-    record Completed(PublisherLog log, long sequence, boolean arrived) {}
+    record Completed(PublisherLog log, long number, boolean arrived) {}
 
-    private record Waiting(PublisherLog log, long sequence) {
-        PublisherLog.@Nullable Retained message() {
-            return log.retained.get(sequence);
+    private record Waiting(PublisherLog log, long number) {
+        PublisherLog.@Nullable Retained batch() {
+            return log.retained.get(number);
         }
     }
 
@@ -90,49 +90,51 @@ final class LargeMessages implements ContentTransfer.Owner {
     }
 
     /**
-     * Returns a message's payload, or null if it is still being fetched. {@link #pollCompleted} then returns the
+     * Returns a batch's messages, or null if it is a large message that is still being fetched. {@link #pollCompleted} then returns the
      * message later.
      */
-    byte @Nullable [] bytes(PublisherLog log, long sequence, PublisherLog.Retained message) {
-        if (message.content == null) return message.bytes;
-        Content content = content(message.content);
-        if (content == null) fetch(log, sequence, message);
-        else cancel(log, sequence, message.content);
-        return content == null ? null : content.bytes();
+    @Nullable
+    Messages messages(PublisherLog log, long number, PublisherLog.Retained batch) {
+        ContentId id = batch.data.content();
+        if (id == null) return batch.data.messages();
+        Content content = content(id);
+        if (content == null) fetch(log, number, batch);
+        else cancel(log, number, id);
+        return content == null ? null : Messages.of(content.bytes());
     }
 
     /** Fetches the content of a message, if necessary, and keeps it until delivery. */
-    void fetch(PublisherLog log, long sequence, PublisherLog.Retained message) {
-        ContentId id = message.content;
+    void fetch(PublisherLog log, long number, PublisherLog.Retained batch) {
+        ContentId id = batch.data.content();
         if (id == null) return;
-        Waiting waiting = new Waiting(log, sequence);
+        Waiting waiting = new Waiting(log, number);
         List<Waiting> others = fetching.computeIfAbsent(id, key -> new ArrayList<>(1));
         if (!others.contains(waiting)) others.add(waiting);
-        if (!stored.containsKey(id)) transfers.fetch(id, message.from, context.nowNanos);
+        if (!stored.containsKey(id)) transfers.fetch(id, batch.from, context.nowNanos);
     }
 
     /**
      * Adds a peer as a source of this message's content, but only if it is closer to the publisher, which prevents
      * circular waits.
      */
-    void addHolder(Address peer, int hops, PublisherLog.Retained message) {
-        if (message.content != null && hops < message.hops && transfers.isFetching(message.content))
-            transfers.fetch(message.content, peer, context.nowNanos);
+    void addHolder(Address peer, int hops, PublisherLog.Retained batch) {
+        ContentId id = batch.data.content();
+        if (id != null && hops < batch.hops && transfers.isFetching(id)) transfers.fetch(id, peer, context.nowNanos);
     }
 
-    /** Returns the highest sequence up to which all messages of the log are present with their content. */
+    /** Returns the highest number up to which all batches of the log are present with their content. */
     long completeUpTo(PublisherLog log) {
-        long completeUpTo = log.contiguousUpTo;
+        long completeUpTo = log.contiguousUpTo();
         for (List<Waiting> waiters : fetching.values())
             for (Waiting waiter : waiters)
-                if (waiter.log() == log) completeUpTo = Math.min(completeUpTo, waiter.sequence() - 1);
+                if (waiter.log() == log) completeUpTo = Math.min(completeUpTo, waiter.number() - 1);
         return completeUpTo;
     }
 
     /** Cancels the fetch for this message. Returns whether there was one. */
-    boolean cancel(PublisherLog log, long sequence, ContentId id) {
+    boolean cancel(PublisherLog log, long number, ContentId id) {
         List<Waiting> waiting = fetching.get(id);
-        if (waiting == null || !waiting.remove(new Waiting(log, sequence))) return false;
+        if (waiting == null || !waiting.remove(new Waiting(log, number))) return false;
         if (waiting.isEmpty()) {
             fetching.remove(id);
             transfers.cancel(id, context.nowNanos);
@@ -148,9 +150,9 @@ final class LargeMessages implements ContentTransfer.Owner {
         for (Stored entry : List.copyOf(stored.values())) if (entry.untilNanos() <= context.nowNanos) drop(entry);
         // Restart transfers that were rejected at the limit or dropped for lack of memory.
         fetching.forEach((id, waiting) -> {
-            PublisherLog.Retained message = waiting.getFirst().message();
-            if (message != null && !stored.containsKey(id) && !transfers.isFetching(id))
-                transfers.fetch(id, message.from, context.nowNanos);
+            PublisherLog.Retained batch = waiting.getFirst().batch();
+            if (batch != null && !stored.containsKey(id) && !transfers.isFetching(id))
+                transfers.fetch(id, batch.from, context.nowNanos);
         });
     }
 
@@ -186,10 +188,10 @@ final class LargeMessages implements ContentTransfer.Owner {
     private void onArrived(Content content, List<Completed> completed) {
         long untilNanos = context.nowNanos;
         for (Waiting waiter : fetching.getOrDefault(content.id(), List.of())) {
-            PublisherLog.Retained message = waiter.message();
-            if (message != null)
-                untilNanos = Math.max(untilNanos, message.publishedNanos + waiter.log.publisher.windowNanos());
-            completed.add(new Completed(waiter.log, waiter.sequence, true));
+            PublisherLog.Retained batch = waiter.batch();
+            if (batch != null)
+                untilNanos = Math.max(untilNanos, batch.publishedNanos + waiter.log.publisher.windowNanos());
+            completed.add(new Completed(waiter.log, waiter.number, true));
         }
         store(content, untilNanos);
     }
@@ -197,7 +199,7 @@ final class LargeMessages implements ContentTransfer.Owner {
     private void onLost(ContentId id, List<Completed> completed) {
         transfers.cancel(id, context.nowNanos);
         for (Waiting waiter : fetching.getOrDefault(id, List.of()))
-            completed.add(new Completed(waiter.log, waiter.sequence, false));
+            completed.add(new Completed(waiter.log, waiter.number, false));
         fetching.remove(id);
     }
 

@@ -1,25 +1,25 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.topic.TopicContext.Task;
+import dev.grapevine.transfer.ContentId;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Retains messages for their retention window, delivers them in the guaranteed order, and evicts the oldest at the
+ * Retains batches for their retention window, delivers them in the guaranteed order, and evicts the oldest at the
  * memory limit.
  */
 final class MessageStore {
     private static final long TREE_IDLE_NANOS = 120_000_000_000L; // an idle tree is freed after this time
     private static final long WINDOW_START_TIMEOUT_NANOS = 50_000_000_000L;
-    private static final int OVERHEAD_BYTES = 200; // estimated memory per message besides its payload
     private static final int LOG_BYTES = 1_024; // estimated memory of an empty log
 
     private final TopicContext context;
     private final LargeMessages largeMessages;
     private final ArrayDeque<PublisherLog> arrivals =
-            new ArrayDeque<>(); // the log of each retained message, oldest first
-    private int evictedEarly; // entries of arrivals whose message was already evicted
+            new ArrayDeque<>(); // the log of each retained batch, oldest first
+    private int evictedEarly; // entries of arrivals whose batch was already evicted
     long retainedBytes;
 
     MessageStore(TopicContext context, LargeMessages largeMessages) {
@@ -28,7 +28,7 @@ final class MessageStore {
     }
 
     /**
-     * Creates the log of a publisher whose newest message dates from {@code publishedNanos}. At the limit, evicts the
+     * Creates the log of a publisher whose newest batch dates from {@code publishedNanos}. At the limit, evicts the
      * least recently used log.
      */
     PublisherLog open(PublisherId publisher, long publishedNanos) {
@@ -50,42 +50,42 @@ final class MessageStore {
         return log;
     }
 
-    void retain(PublisherLog log, long sequence, PublisherLog.Retained message) {
-        log.retained.put(sequence, message);
+    void retain(PublisherLog log, PublisherLog.Retained batch) {
+        log.markSeen(batch.data);
+        log.retained.put(batch.data.number(), batch);
         log.touchedNanos = context.nowNanos;
-        if (message.publishedNanos > log.newestNanos) {
-            log.newestNanos = message.publishedNanos;
+        if (batch.publishedNanos > log.newestNanos) {
+            log.newestNanos = batch.publishedNanos;
             log.suspendedNanos = 0;
         }
         context.logs.putLast(log.key, log);
         if (log.isReliable()) context.setIfUnset(Task.COMPARE, context.nowNanos + context.settings.settleNanos());
         context.setNoLater(Task.SWEEP, context.nowNanos + TopicContext.SWEEP_NANOS);
         arrivals.add(log);
-        retainedBytes += message.bytes.length + OVERHEAD_BYTES;
+        retainedBytes += batch.data.inlineBytes() + Batch.OVERHEAD_BYTES;
         while (retainedBytes > context.settings.bufferBytes()) {
             PublisherLog oldest = arrivals.remove();
             if (!consumeEarlyEviction(oldest)) evict(oldest, false);
         }
     }
 
-    /** Evicts the log's first message. */
+    /** Evicts the log's first batch. */
     private void evict(PublisherLog log, boolean expired) {
-        long sequence = log.retained.firstKey();
-        // Messages older than an expired one have expired everywhere. When memory runs out, FIFO topics must skip them
+        long number = log.retained.firstKey();
+        // Batches older than an expired one have expired everywhere. When memory runs out, FIFO topics must skip them
         // too.
         boolean skipGap = expired ? log.isReliable() : log.isFifo();
-        if (skipGap && sequence > log.contiguousUpTo + 1 && sequence <= log.contiguousUpTo + PublisherLog.MAX_AHEAD)
-            skipBefore(log, sequence);
-        PublisherLog.Retained evicted = log.retained.get(sequence);
-        if (evicted == null) return;
-        if (evicted.content != null && largeMessages.cancel(log, sequence, evicted.content))
-            onContentLost(log, sequence);
-        log.retained.remove(sequence);
+        PublisherLog.Retained evicted = log.retained.firstEntry().getValue();
+        if (skipGap && number > log.contiguousUpTo() + 1 && number <= log.contiguousUpTo() + PublisherLog.MAX_AHEAD)
+            skipGapUpTo(log, evicted.data.start());
+        ContentId content = evicted.data.content();
+        if (content != null && largeMessages.cancel(log, number, content)) onContentLost(log, number);
+        log.retained.remove(number);
         log.onEvicted(evicted.publishedNanos, evicted.suspendedNanos);
-        retainedBytes -= evicted.bytes.length + OVERHEAD_BYTES;
+        retainedBytes -= evicted.data.inlineBytes() + Batch.OVERHEAD_BYTES;
     }
 
-    /** Evicts the log's first message out of arrival order. */
+    /** Evicts the log's first batch out of arrival order. */
     private void evictEarly(PublisherLog log, boolean expired) {
         evict(log, expired);
         log.evictedEarly++;
@@ -101,77 +101,74 @@ final class MessageStore {
 
     // ---- delivering
 
-    /** Delivers a new message, or holds it back until its predecessors are here. */
-    void deliver(PublisherLog log, long sequence) {
-        PublisherLog.Retained message = log.retained.get(sequence);
-        if (message == null) return;
+    /** Delivers a new batch, or holds it back until its predecessors are here. */
+    void deliver(PublisherLog log, long number) {
+        PublisherLog.Retained batch = log.retained.get(number);
+        if (batch == null) return;
         if (!log.isFifo()) {
-            publish(log, sequence, message);
+            publish(log, number, batch);
         } else {
-            if (sequence > log.deliveredUpTo) largeMessages.fetch(log, sequence, message);
+            if (number > log.deliveredUpTo) largeMessages.fetch(log, number, batch);
             deliverInOrder(log);
         }
     }
 
     private void deliverInOrder(PublisherLog log) {
         while (true) {
-            PublisherLog.Retained message = log.retained.get(log.deliveredUpTo + 1);
-            if (message != null) {
-                if (!publish(log, log.deliveredUpTo + 1, message)) return;
+            PublisherLog.Retained batch = log.retained.get(log.deliveredUpTo + 1);
+            if (batch != null) {
+                if (!publish(log, log.deliveredUpTo + 1, batch)) return;
                 log.deliveredUpTo++;
-            } else if (log.deliveredUpTo < log.contiguousUpTo) { // continue after messages that were skipped
+            } else if (log.deliveredUpTo < log.contiguousUpTo()) { // continue after batches that were skipped
                 Long next = log.retained.higherKey(log.deliveredUpTo);
-                log.deliveredUpTo = next == null ? log.contiguousUpTo : Math.min(log.contiguousUpTo, next - 1);
+                log.deliveredUpTo = next == null ? log.contiguousUpTo() : Math.min(log.contiguousUpTo(), next - 1);
             } else {
                 return;
             }
         }
     }
 
-    private boolean publish(PublisherLog log, long sequence, PublisherLog.Retained message) {
-        byte[] bytes = largeMessages.bytes(log, sequence, message);
-        if (bytes == null) return false;
-        if (!log.local) context.delivered++;
+    private boolean publish(PublisherLog log, long number, PublisherLog.Retained batch) {
+        Messages messages = largeMessages.messages(log, number, batch);
+        if (messages == null) return false;
+        if (!log.local) context.delivered += messages.count();
+        long first = batch.data.start().sequence() + 1;
         context.publish(
-                new TopicEvent.Delivered(log.publisher, sequence, bytes, message.from, message.hops, context.nowNanos));
+                new TopicEvent.Delivered(log.publisher, first, messages, batch.from, batch.hops, context.nowNanos));
         return true;
     }
 
     // ---- loss
 
-    /** Reports the missing messages up to {@code last} as lost, and continues after them. */
-    void reportLostUpTo(PublisherLog log, long last) {
-        long first = log.contiguousUpTo + 1;
-        for (long seen : List.copyOf(log.outOfOrder.headSet(last, true))) {
-            if (seen > first) publishLost(log, first, seen - 1);
-            first = seen + 1;
-        }
-        if (first <= last) publishLost(log, first, last);
+    /** Reports the missing batches up to {@code last} as lost, and continues after them. */
+    void reportLostUpTo(PublisherLog log, Position last) {
+        for (PublisherLog.Sequences lost : log.missingUpTo(last)) publishLost(log, lost.first(), lost.last());
         skip(log, last);
     }
 
     /**
-     * Skips the messages before this one. They are not reported as lost if even this one predates the node's join,
-     * unless it received the one before them.
+     * Skips the missing batches up to {@code last}. They are not reported as lost if even the next one predates the
+     * node's join, unless it received the one before them.
      */
-    private void skipBefore(PublisherLog log, long sequence) {
-        PublisherLog.Retained next = log.retained.get(sequence);
-        if (next != null && next.publishedNanos < context.joinedNanos && !log.gapFollowsMessage())
-            skip(log, sequence - 1);
-        else reportLostUpTo(log, sequence - 1);
+    private void skipGapUpTo(PublisherLog log, Position last) {
+        PublisherLog.Retained next = log.retained.get(last.number() + 1);
+        if (next != null && next.publishedNanos < context.joinedNanos && !log.gapFollowsMessage()) skip(log, last);
+        else reportLostUpTo(log, last);
     }
 
     /** Continues after {@code last} without reporting a loss. */
-    void skip(PublisherLog log, long last) {
+    void skip(PublisherLog log, Position last) {
         log.skipTo(last);
         if (log.isFifo()) deliverInOrder(log);
     }
 
     /** Handles a large message whose content is lost on all members. */
-    void onContentLost(PublisherLog log, long sequence) {
-        log.skippedUpTo = Math.max(log.skippedUpTo, sequence);
-        if (log.isReliable()) publishLost(log, sequence, sequence);
-        if (!log.isFifo() || log.deliveredUpTo + 1 != sequence) return;
+    void onContentLost(PublisherLog log, long number) {
+        log.skippedUpTo = Math.max(log.skippedUpTo, number);
+        PublisherLog.Retained batch = log.retained.get(number);
+        if (batch != null && log.isReliable())
+            publishLost(log, batch.data.end().sequence(), batch.data.end().sequence());
+        if (!log.isFifo() || log.deliveredUpTo + 1 != number) return;
         log.deliveredUpTo++;
         deliverInOrder(log);
     }
@@ -186,18 +183,18 @@ final class MessageStore {
     /**
      * Handles an apparent host suspend of {@code nanos}; a negative value retracts one. Peers may have dropped these
      * publishers from anti-entropy meanwhile. This node still keeps its logs for the full time, because it may have
-     * been a clock step and copies may still circulate. But it ages its messages, so that they do not outlive the
+     * been a clock step and copies may still circulate. But it ages its batches, so that they do not outlive the
      * peers' deduplication state.
      */
     void onSuspend(long nanos) {
         for (PublisherLog log : context.logs.values()) {
-            for (PublisherLog.Retained message : log.retained.values())
-                message.suspendedNanos = Math.max(0, message.suspendedNanos + nanos);
+            for (PublisherLog.Retained batch : log.retained.values())
+                batch.suspendedNanos = Math.max(0, batch.suspendedNanos + nanos);
             if (nanos > 0 && log.hasUnackedLocal()) continue; // stays in anti-entropy, so that others learn of it
             log.suspendedNanos = Math.max(0, log.suspendedNanos + nanos);
             log.evictedSuspendedNanos = Math.max(0, log.evictedSuspendedNanos + nanos);
         }
-        // Sweep now: such an old message would appear to predate its receiver.
+        // Sweep now: such an old batch would appear to predate its receiver.
         if (!context.logs.isEmpty()) context.setNoLater(Task.SWEEP, context.nowNanos);
     }
 
@@ -227,11 +224,12 @@ final class MessageStore {
                 break;
             }
         }
-        // No member has reported the oldest retained message, so skip the gap after a timeout.
-        if (log.contiguousUpTo == 0 && !log.outOfOrder.isEmpty() && log.outOfOrder.first() <= PublisherLog.MAX_AHEAD) {
+        // No member has reported the oldest retained batch, so skip the gap after a timeout.
+        Position gapEnd = log.gapEnd();
+        if (log.contiguousUpTo() == 0 && gapEnd != null && gapEnd.number() < PublisherLog.MAX_AHEAD) {
             if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
-            else skipBefore(log, log.outOfOrder.first());
+            else skipGapUpTo(log, gapEnd);
         }
         if (!log.retained.isEmpty()) return next;
         long untilNanos = log.newestNanos + windowNanos + context.settings.historyNanos();

@@ -1,85 +1,95 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.protocol.Protocol.Effect;
+import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicMessage.Want;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Send state for one peer: messages in flight and messages waiting to be sent. */
+/** Send state for one peer, for all publishers: batches that wait, batches in flight, and acks that are due. */
 final class PeerLink {
-    private static final int MAX_SERVED = 256;
+    /** Maximum number of unacked batches. */
+    static final int WINDOW_BATCHES = 512;
 
-    /** A pushed message that has not been acked. */
+    /** Maximum unacked bytes, besides the last batch. The transport's backlog limit is twice as much. */
+    static final int WINDOW_BYTES = 2 << 20;
+
+    /** At this many unacked batches, further ones go reliably: unlike UDP, that has congestion control. */
+    static final int MAX_UNRELIABLE = 64;
+
+    private static final long FLOW_NANOS = 1_000_000_000L; // a flow has ended after this long without an ack
+    private static final int MAX_QUEUED_REQUESTS = 1_024;
+
+    /** A batch that was sent and has not been acked. */
     static final class InFlight {
-        final long publisher;
-        final long sequence;
         final int bytes;
+        final boolean isLarge; // above one datagram
         final long sentNanos;
-        long dueNanos;
+        final boolean isRequested; // the peer retries, not this node
+        long dueNanos; // when to ask for its ack, or to forget it
+        long resendNanos; // a request before this time has crossed it
+        boolean isRetried; // if so, its ack is not used as an RTT sample (Karn's algorithm)
         int attempts;
-        boolean retransmitted; // if set, its ack is not used as an RTT sample (Karn's algorithm)
 
-        InFlight(long publisher, long sequence, int bytes, long sentNanos, long dueNanos) {
-            this.publisher = publisher;
-            this.sequence = sequence;
+        InFlight(int bytes, boolean isLarge, long sentNanos, boolean isRequested) {
             this.bytes = bytes;
+            this.isLarge = isLarge;
             this.sentNanos = sentNanos;
-            this.dueNanos = dueNanos;
+            this.isRequested = isRequested;
         }
     }
 
-    /** A pending announcement of one publisher's messages: {@code count} of {@code first..last}. */
+    /** A batch whose turn has come. */
+    record Next(BatchId id, boolean isRequested) {}
+
+    /** A pending announcement of one publisher's batches: {@code count} of {@code first..last}. */
     static final class LazyRange {
         final PublisherLog log;
         long first;
         long last;
         int count;
-        int hops; // hop count of the newest message
+        int hops; // hop count of the newest batch
 
-        LazyRange(PublisherLog log, long sequence) {
+        LazyRange(PublisherLog log, long number) {
             this.log = log;
-            first = sequence;
-            last = sequence;
+            first = number;
+            last = number;
         }
     }
 
     final Address address;
-    final List<TopicMessage> outbox = new ArrayList<>(); // messages for the next packet
-    int outboxBytes;
-    long nextPacketNanos = Long.MIN_VALUE; // earliest time of the next packet
-    long pacingNanos; // current pacing delay between packets
-    boolean isBursting; // the outbox started filling during that delay
-    final List<InFlight> inFlight = new ArrayList<>();
-    final Set<PublisherLog> acksDue = new LinkedHashSet<>(); // logs to ack
     final List<LazyRange> lazyAnnouncements = new ArrayList<>(); // to be announced
-    boolean lazyDeferred; // deferred once, because the peer may announce the same messages first
-    long bytesInFlight;
-    long ackedNanos = Long.MIN_VALUE / 2; // when the peer last acked
+    boolean lazyDeferred; // deferred once, because the peer may announce the same batches first
     long retryNanos = Long.MAX_VALUE; // when to ask for overdue acks
-    int unackedBestEffort; // best-effort messages received from it since our last ack
-    int unackedReliable; // reliable messages received from it since our last ack
-    int ackDeferrals; // how often the next ack was deferred
     long rttNanos = Long.MAX_VALUE; // the latest RTT
 
-    /** Whether the peer is a slow consumer. It then gets announcements and pulls messages at its own pace. */
-    boolean lagging;
+    final Set<PublisherLog> acksDue = new LinkedHashSet<>(); // with batches received since this node's last ack
+    int unackedBatches;
+    long unackedBytes;
 
-    private final LinkedHashMap<MessageId, Long> served = new LinkedHashMap<>(); // when each requested message was sent
-    private long servedBytes;
-    private long servedSinceNanos = Long.MIN_VALUE;
+    private final List<TopicMessage> outbox = new ArrayList<>();
+    private final LinkedHashSet<BatchId> requests = new LinkedHashSet<>();
+    private final LinkedHashSet<BatchId> pushes = new LinkedHashSet<>();
+    private final Map<BatchId, InFlight> inFlight = new LinkedHashMap<>();
+    private long bytesInFlight;
+    private long flowUntilNanos = Long.MIN_VALUE;
 
     PeerLink(Address address) {
         this.address = address;
     }
 
-    /** Adds a message to the next packet, coalescing requests for consecutive messages. */
-    void put(TopicMessage message, int size) {
-        outboxBytes += size + 3; // with its type and length
+    // ---- the next packet
+
+    /** Adds a message to the next packet, coalescing requests for consecutive batches. */
+    void put(TopicMessage message) {
         if (message instanceof Want want
                 && !outbox.isEmpty()
                 && outbox.getLast() instanceof Want before
@@ -92,64 +102,88 @@ final class PeerLink {
         outbox.add(message);
     }
 
-    // ---- pushed
-
-    void push(InFlight message) {
-        inFlight.add(message);
-        bytesInFlight += message.bytes;
+    void flushTo(List<Effect<TopicMessage>> effects) {
+        for (TopicMessage message : outbox) effects.add(new Effect.Send<>(address, message));
+        outbox.clear();
     }
 
-    /** Removes messages {@code first..last} from the in-flight window. */
-    void release(long publisher, long first, long last) {
-        if (inFlight.isEmpty()) return;
-        int remaining = 0;
-        for (InFlight message : inFlight) {
-            if (message.publisher == publisher && message.sequence >= first && message.sequence <= last)
-                bytesInFlight -= message.bytes;
-            else inFlight.set(remaining++, message);
-        }
-        inFlight.subList(remaining, inFlight.size()).clear();
-        if (inFlight.isEmpty()) lagging = false;
+    // ---- waiting batches
+
+    /** Queues a push. If too many wait, the oldest is left to gap repair. */
+    void queuePush(BatchId id) {
+        if (!requests.contains(id)) pushes.add(id);
+        if (pushes.size() > PublisherLog.MAX_AHEAD) pushes.removeFirst();
     }
 
-    /** Returns the newest unacked push in {@code first..last}. */
+    /** Queues a requested batch ahead of the pushes, which are of little use behind a gap. */
+    void queueRequest(BatchId id) {
+        if (requests.size() < MAX_QUEUED_REQUESTS && !pushes.contains(id)) requests.add(id);
+    }
+
+    /** Returns the next batch to send; null if none waits or the window is full. */
     @Nullable
-    InFlight newest(long publisher, long first, long last) {
-        for (InFlight message : inFlight.reversed())
-            if (message.publisher == publisher && message.sequence >= first && message.sequence <= last) return message;
-        return null;
+    Next poll() {
+        if (isWindowFull()) return null;
+        if (!requests.isEmpty()) return new Next(requests.removeFirst(), true);
+        return pushes.isEmpty() ? null : new Next(pushes.removeFirst(), false);
     }
 
-    // ---- requested
-
-    void markServed(long publisher, long sequence, long nowNanos) {
-        served.putLast(new MessageId(publisher, sequence), nowNanos);
-        if (served.size() > MAX_SERVED) served.pollFirstEntry();
+    /** Returns whether a new batch would have to wait. */
+    boolean isWindowFull() {
+        return inFlight.size() >= WINDOW_BATCHES || bytesInFlight >= WINDOW_BYTES;
     }
 
-    void clearServed() {
-        served.clear();
-    }
-
-    boolean wasServed(long publisher, long sequence, long sinceNanos) {
-        return served.getOrDefault(new MessageId(publisher, sequence), Long.MIN_VALUE) > sinceNanos;
-    }
+    // ---- batches in flight
 
     /**
-     * Returns whether {@code bytes} more fit in the rate limit of {@code budget} per {@code periodNanos}, and charges
-     * them if so.
+     * Returns whether a publisher's next batch should go reliably even if it is small. In a flow it must not overtake the
+     * large ones before it. But it does not queue behind a connection that is not known to work.
      */
-    boolean tryServe(int bytes, long budget, long periodNanos, long nowNanos) {
-        if (servedSinceNanos == Long.MIN_VALUE || nowNanos - servedSinceNanos >= periodNanos) {
-            servedSinceNanos = nowNanos;
-            servedBytes = 0;
+    boolean isStreaming(long publisher, long nowNanos) {
+        if (inFlight.size() >= MAX_UNRELIABLE) return true;
+        if (nowNanos >= flowUntilNanos) return false;
+        for (Map.Entry<BatchId, InFlight> entry : inFlight.entrySet())
+            if (entry.getKey().publisher() == publisher && entry.getValue().isLarge) return true;
+        return false;
+    }
+
+    /** Notes that the peer has acked a batch above one datagram. */
+    void onLargeAcked(long nowNanos) {
+        flowUntilNanos = nowNanos + FLOW_NANOS;
+    }
+
+    void add(BatchId id, InFlight batch) {
+        release(id);
+        inFlight.put(id, batch);
+        bytesInFlight += batch.bytes;
+    }
+
+    /** Returns the batches in flight, oldest first. */
+    Map<BatchId, InFlight> inFlight() {
+        return Collections.unmodifiableMap(inFlight);
+    }
+
+    void release(BatchId id) {
+        InFlight batch = inFlight.remove(id);
+        if (batch != null) bytesInFlight -= batch.bytes;
+    }
+
+    /** Removes batches {@code first..last} from the window. Returns the newest of them. */
+    @Nullable
+    InFlight release(long publisher, long first, long last) {
+        InFlight newest = null;
+        for (Iterator<Map.Entry<BatchId, InFlight>> all = inFlight.entrySet().iterator(); all.hasNext(); ) {
+            Map.Entry<BatchId, InFlight> entry = all.next();
+            BatchId id = entry.getKey();
+            if (id.publisher() != publisher || id.number() < first || id.number() > last) continue;
+            newest = entry.getValue();
+            bytesInFlight -= newest.bytes;
+            all.remove();
         }
-        if (servedBytes > 0 && servedBytes + bytes > budget) return false;
-        servedBytes += bytes;
-        return true;
+        return newest;
     }
 
     boolean isIdle() {
-        return outbox.isEmpty() && inFlight.isEmpty() && acksDue.isEmpty() && lazyAnnouncements.isEmpty();
+        return outbox.isEmpty() && inFlight.isEmpty() && lazyAnnouncements.isEmpty();
     }
 }

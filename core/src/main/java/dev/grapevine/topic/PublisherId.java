@@ -7,14 +7,16 @@ import dev.grapevine.wire.Wire;
 import java.util.List;
 
 /**
- * Identifies one process's sequence of messages on one topic. Sequence numbers start at 1.
+ * Identifies one process's sequence of messages on one topic.
  *
  * @param topic 1 to {@value #MAX_TOPIC_BYTES} bytes of UTF-8
  * @param origin the publisher's name, 1 to {@value #MAX_ORIGIN_BYTES} bytes of UTF-8
  * @param generation of that publisher, {@code >= 0}; greater in each new process
  * @param retentionMillis how long every node retains a message for repair, {@code 0..MAX_RETENTION_MILLIS}
+ * @param firstSequence of its first message: 1, unless it continues the numbering of an earlier generation
  */
-public record PublisherId(String topic, String origin, long generation, Guarantee guarantee, int retentionMillis) {
+public record PublisherId(
+        String topic, String origin, long generation, Guarantee guarantee, int retentionMillis, long firstSequence) {
     /** Maximum size in bytes of a topic's name. */
     public static final int MAX_TOPIC_BYTES = 128;
 
@@ -42,24 +44,36 @@ public record PublisherId(String topic, String origin, long generation, Guarante
                     "retention must be in 0.." + MAX_RETENTION_MILLIS + " ms: " + retentionMillis);
     }
 
+    /** Creates an id whose messages are numbered from 1. */
+    public PublisherId(String topic, String origin, long generation, Guarantee guarantee, int retentionMillis) {
+        this(topic, origin, generation, guarantee, retentionMillis, 1);
+    }
+
     /** Returns how long members retain a message after its publication. */
     long windowNanos() {
         return guarantee.isReliable() ? Math.max(retentionMillis, 1_000) * 1_000_000L : BEST_EFFORT_NANOS;
     }
 
-    /** Returns a copy with a different generation. */
-    PublisherId withGeneration(long generation) {
-        return new PublisherId(topic, origin, generation, guarantee, retentionMillis);
+    /** Returns a copy with a different generation, which starts at {@code firstSequence}. */
+    PublisherId withGeneration(long generation, long firstSequence) {
+        return new PublisherId(topic, origin, generation, guarantee, retentionMillis, firstSequence);
     }
 
     PublisherId visitFields(Fields f) {
         String visitedTopic = f.string(topic, 1, MAX_TOPIC_BYTES);
         String visitedOrigin = f.string(origin, 1, MAX_ORIGIN_BYTES);
-        long visitedGeneration = f.varint(generation, 0, TopicMessage.MAX_SEQUENCE);
+        long visitedGeneration = f.varint(generation, 0, TopicMessage.MAX_NUMBER);
         Guarantee visitedGuarantee = f.enumValue(guarantee, GUARANTEES);
         int visitedRetention = f.varint(retentionMillis, 0, MAX_RETENTION_MILLIS);
+        long visitedFirst = f.varint(firstSequence, 1, TopicMessage.MAX_NUMBER);
         return f.isReading()
-                ? new PublisherId(visitedTopic, visitedOrigin, visitedGeneration, visitedGuarantee, visitedRetention)
+                ? new PublisherId(
+                        visitedTopic,
+                        visitedOrigin,
+                        visitedGeneration,
+                        visitedGuarantee,
+                        visitedRetention,
+                        visitedFirst)
                 : this;
     }
 

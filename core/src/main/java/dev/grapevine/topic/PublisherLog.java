@@ -3,24 +3,21 @@ package dev.grapevine.topic;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.topic.TopicMessage.Available;
-import dev.grapevine.transfer.ContentId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's state for one publisher: which messages were seen, which are retained, and the node's position in that
+ * A node's state for one publisher: which batches were seen, which are retained, and the node's position in that
  * publisher's tree.
  */
 final class PublisherLog {
-    /** A retained message. A large one has a content id instead of bytes. */
+    /** A retained batch, and how it came here. */
     static final class Retained {
-        final byte[] bytes;
-        final @Nullable ContentId content;
+        final Batch data;
         final int hops;
         final Address from;
         final boolean pushed;
@@ -29,16 +26,8 @@ final class PublisherLog {
         private @Nullable List<Address> holders; // peers known to have it, besides what their links record
         long suspendedNanos; // upper bound of host suspend time since then
 
-        Retained(
-                byte[] bytes,
-                @Nullable ContentId content,
-                int hops,
-                Address from,
-                boolean pushed,
-                long publishedNanos,
-                long receivedNanos) {
-            this.bytes = bytes;
-            this.content = content;
+        Retained(Batch data, int hops, Address from, boolean pushed, long publishedNanos, long receivedNanos) {
+            this.data = data;
             this.hops = hops;
             this.from = from;
             this.pushed = pushed;
@@ -60,10 +49,11 @@ final class PublisherLog {
     /** The link to one neighbor in this publisher's tree. */
     static final class Link {
         final Address peer;
+        final ChildWindow window = new ChildWindow();
         boolean child; // eager push if true, otherwise lazy announcements
         boolean unannounced = true; // nothing was announced yet
         int hops = -1; // hop count of its newest lazy announcement
-        private long contiguousUpTo; // the neighbor has every message up to this sequence number
+        private long contiguousUpTo; // the neighbor has every batch up to this number
 
         private @Nullable Available announced; // the range it announced last
 
@@ -71,65 +61,75 @@ final class PublisherLog {
             this.peer = peer;
         }
 
-        /** Returns whether the neighbor has acked messages of this publisher. */
+        /** Returns whether the neighbor has acked batches of this publisher. */
         boolean hasAcked() {
             return contiguousUpTo > 0;
         }
 
-        /** Returns the first message from {@code sequence} on that the neighbor is not known to have. */
-        long firstUnknown(long sequence) {
+        /** Returns the first batch from {@code number} on that the neighbor is not known to have. */
+        long firstUnknown(long number) {
             Available range = announced;
-            long first = Math.max(sequence, contiguousUpTo + 1);
-            return range != null && first >= range.first() && first <= range.sequence() ? range.sequence() + 1 : first;
+            long first = Math.max(number, contiguousUpTo + 1);
+            return range != null && first >= range.first() && first <= range.number() ? range.number() + 1 : first;
         }
 
         /** When this node sent the neighbor a prune. */
         long prunedNanos = Long.MIN_VALUE;
     }
 
-    /** How far beyond a gap messages are accepted. This bounds memory if a message never arrives. */
+    /** Where a batch starts and ends. */
+    private record Span(Position start, Position end) {}
+
+    /** Messages {@code first..last}. */
+    record Sequences(long first, long last) {}
+
+    /** How far beyond a gap batches are accepted. This bounds memory if a batch never arrives. */
     static final int MAX_AHEAD = 8192;
 
-    /** The reordering window of best-effort messages. */
+    /** The reordering window of best-effort batches. */
     static final int REORDER_WINDOW = MAX_AHEAD / 8;
 
     final PublisherId publisher;
     final long key;
     boolean local; // published by this process
     final TreeMap<Long, Retained> retained = new TreeMap<>();
-    final TreeSet<Long> outOfOrder = new TreeSet<>(); // sequence numbers seen beyond the first gap
+    private final TreeMap<Long, Span> outOfOrder = new TreeMap<>(); // batches seen beyond the first gap
     private final ArrayList<Link> links = new ArrayList<>(0); // few, so a search is faster than a map
-    // Every message up to this sequence number was seen or skipped; 0 until the oldest retained message is known.
-    long contiguousUpTo;
-    long skippedUpTo; // the highest sequence number that was given up without its payload
+    // Every batch up to here was seen or skipped; the start until the oldest retained batch is known.
+    private Position contiguous;
+    private long endOffset; // of the newest batch received
+    long reportedLimit; // in the last ack to the parent
+    long updateOffset = Long.MAX_VALUE; // from here on the parent needs a higher one
+    long skippedUpTo; // the highest batch number that was given up without its payload
     private long watermark; // cached result of watermarkAt
-    int evictedEarly; // messages evicted out of arrival order
-    long highestSequence;
-    private long acked; // some peer has acked every message up to this sequence number
-    private long highestReceived; // highest sequence number received, as opposed to skipped
-    long lossReportedNanos = Long.MAX_VALUE; // when peers reported the loss of a sequence number above the highest seen
-    long deliveredUpTo; // FIFO only: every message up to this sequence number was delivered or skipped
-    long touchedNanos; // when the newest message arrived
-    final long sinceNanos; // older messages may have been delivered before this log was last evicted
-    long newestNanos; // when the newest message was published
+    int evictedEarly; // batches evicted out of arrival order
+    long highest; // the highest number seen or skipped
+    private long acked; // some peer has acked every batch up to this number
+    private long highestReceived; // highest batch number received, as opposed to skipped
+    long lossReportedNanos = Long.MAX_VALUE; // when peers reported the loss of a batch number above the highest seen
+    long deliveredUpTo; // FIFO only: every batch up to this number was delivered or skipped
+    long touchedNanos; // when the newest batch arrived
+    final long sinceNanos; // older batches may have been delivered before this log was last evicted
+    long newestNanos; // when the newest batch was published
     long suspendedNanos; // upper bound of host suspend time since then
-    long evictedNanos; // when the newest evicted message was published
+    long evictedNanos; // when the newest evicted batch was published
     long evictedSuspendedNanos; // upper bound of its holders' suspend time since then
 
     @Nullable
     Address parent;
 
-    int hops; // hop count of the newest pushed message
-    long pushedNanos; // when the newest pushed message arrived
-    int misses; // consecutive messages requested from peers other than the parent
+    int hops; // hop count of the newest pushed batch
+    long pushedNanos; // when the newest pushed batch arrived
+    int misses; // consecutive batches requested from peers other than the parent
     long lagNanos; // recent maximum delay of a push after its announcement
 
-    long highestPushed; // newest pushed best-effort message; gaps before it were requested
+    long highestPushed; // newest pushed best-effort batch; gaps before it were requested
 
     PublisherLog(PublisherId publisher, boolean local, long nowNanos, long publishedNanos, long sinceNanos) {
         this.sinceNanos = sinceNanos;
         this.publisher = publisher;
         key = publisher.key();
+        contiguous = new Position(0, publisher.firstSequence() - 1, 0);
         this.local = local;
         touchedNanos = nowNanos;
         newestNanos = publishedNanos;
@@ -144,106 +144,152 @@ final class PublisherLog {
         return publisher.guarantee() == Guarantee.FIFO;
     }
 
-    // ---- received messages
+    // ---- received batches
 
-    boolean hasSeen(long sequence) {
-        return sequence <= contiguousUpTo || outOfOrder.contains(sequence);
+    Position contiguous() {
+        return contiguous;
     }
 
-    /** Marks {@code sequence} as seen. */
-    void markSeen(long sequence) {
-        highestSequence = Math.max(highestSequence, sequence);
-        highestReceived = Math.max(highestReceived, sequence);
-        if (sequence == contiguousUpTo + 1 && outOfOrder.isEmpty()) { // fast path
-            contiguousUpTo = sequence;
-            return;
-        }
-        outOfOrder.add(sequence);
+    /** Returns the number up to which every batch was seen or skipped. */
+    long contiguousUpTo() {
+        return contiguous.number();
+    }
+
+    /** Returns the {@link Position#offset} at which the newest batch ends. */
+    long endOffset() {
+        return endOffset;
+    }
+
+    boolean hasSeen(long number) {
+        return number <= contiguousUpTo() || outOfOrder.containsKey(number);
+    }
+
+    /** Returns whether all of {@code first..last} were seen or skipped, on one side of the first gap. */
+    boolean hasSeen(long first, long last) {
+        return last <= contiguousUpTo()
+                || first > contiguousUpTo()
+                        && first <= last
+                        && outOfOrder.subMap(first, true, last, true).size() > last - first;
+    }
+
+    /** Returns where the first gap ends; null if nothing was seen beyond it. */
+    @Nullable
+    Position gapEnd() {
+        return outOfOrder.isEmpty() ? null : outOfOrder.firstEntry().getValue().start;
+    }
+
+    /** Returns the highest numbers seen beyond the first gap, in ascending order. */
+    List<Long> newestOutOfOrder(int max) {
+        if (outOfOrder.isEmpty()) return List.of();
+        return outOfOrder.descendingKeySet().stream().limit(max).toList().reversed();
+    }
+
+    void markSeen(Batch batch) {
+        long number = batch.number();
+        if (number > highestReceived) endOffset = batch.end().offset();
+        highest = Math.max(highest, number);
+        highestReceived = Math.max(highestReceived, number);
+        if (number == contiguousUpTo() + 1) contiguous = batch.end();
+        else outOfOrder.put(number, new Span(batch.start(), batch.end()));
         // Best effort does not repair old gaps, so skip them.
         if (!isReliable() && outOfOrder.size() > REORDER_WINDOW)
-            contiguousUpTo = Math.max(contiguousUpTo, outOfOrder.first() - 1);
+            contiguous = outOfOrder.firstEntry().getValue().start;
         advanceContiguous();
     }
 
     private void advanceContiguous() {
-        while (!outOfOrder.isEmpty() && outOfOrder.first() == contiguousUpTo + 1) {
-            outOfOrder.pollFirst();
-            contiguousUpTo++;
-        }
+        while (!outOfOrder.isEmpty() && outOfOrder.firstKey() == contiguousUpTo() + 1)
+            contiguous = outOfOrder.pollFirstEntry().getValue().end;
     }
 
     /**
-     * Handles a newly published message. If peers had reported a higher sequence number as lost, that report was false
-     * and is rolled back.
+     * Handles a newly published batch. If peers had reported a higher number as lost, that report was false and is
+     * rolled back.
      */
-    void onPublished(long sequence, long publishedNanos) {
-        if (sequence <= highestReceived || sequence > contiguousUpTo || publishedNanos <= lossReportedNanos) return;
-        contiguousUpTo = sequence - 1;
-        highestSequence = contiguousUpTo;
-        deliveredUpTo = Math.min(deliveredUpTo, contiguousUpTo);
-        watermark = Math.min(watermark, contiguousUpTo);
-        skippedUpTo = Math.min(skippedUpTo, contiguousUpTo);
+    void onPublished(Batch batch, long publishedNanos) {
+        long number = batch.number();
+        if (number <= highestReceived || number > contiguousUpTo() || publishedNanos <= lossReportedNanos) return;
+        contiguous = batch.start();
+        highest = number - 1;
+        deliveredUpTo = Math.min(deliveredUpTo, highest);
+        watermark = Math.min(watermark, highest);
+        skippedUpTo = Math.min(skippedUpTo, highest);
     }
 
-    /** Skips all missing messages up to {@code sequence}. */
-    void skipTo(long sequence) {
-        long lastMissing = sequence;
-        while (outOfOrder.contains(lastMissing)) lastMissing--;
-        if (lastMissing > contiguousUpTo) skippedUpTo = Math.max(skippedUpTo, lastMissing);
-        highestSequence = Math.max(highestSequence, sequence);
-        contiguousUpTo = Math.max(contiguousUpTo, sequence);
-        outOfOrder.headSet(sequence, true).clear();
+    /** Returns the messages of the missing batches up to {@code last}. */
+    List<Sequences> missingUpTo(Position last) {
+        List<Sequences> missing = new ArrayList<>();
+        long first = contiguous.sequence() + 1;
+        for (Span seen : outOfOrder.headMap(last.number(), true).values()) {
+            if (first <= seen.start.sequence()) missing.add(new Sequences(first, seen.start.sequence()));
+            first = seen.end.sequence() + 1;
+        }
+        if (first <= last.sequence()) missing.add(new Sequences(first, last.sequence()));
+        return missing;
+    }
+
+    /** Skips all missing batches up to {@code last}. */
+    void skipTo(Position last) {
+        long lastMissing = last.number();
+        while (outOfOrder.containsKey(lastMissing)) lastMissing--;
+        if (lastMissing > contiguousUpTo()) skippedUpTo = Math.max(skippedUpTo, lastMissing);
+        highest = Math.max(highest, last.number());
+        if (last.number() > contiguousUpTo()) contiguous = last;
+        outOfOrder.headMap(last.number(), true).clear();
         advanceContiguous();
     }
 
-    /** Returns whether this node received the message just before its first gap, so that its subscribers see a hole. */
+    /** Returns whether this node received the batch just before its first gap, so that its subscribers see a hole. */
     boolean gapFollowsMessage() {
-        return contiguousUpTo > skippedUpTo;
+        return contiguousUpTo() > skippedUpTo;
     }
 
-    /** Returns the runs of retained messages beyond the first gap that arrived by {@code nanos}, each at most so long. */
+    /** Returns the runs of retained batches beyond the first gap that arrived by {@code nanos}, each at most so long. */
     List<Available> beyondGap(long nanos, int maxLength) {
         if (outOfOrder.isEmpty()) return List.of();
         List<Available> runs = new ArrayList<>();
-        for (Map.Entry<Long, Retained> entry : retained.subMap(contiguousUpTo, false, contiguousUpTo + MAX_AHEAD, true)
+        for (Map.Entry<Long, Retained> entry : retained.subMap(
+                        contiguousUpTo(), false, contiguousUpTo() + MAX_AHEAD, true)
                 .entrySet()) {
             if (entry.getValue().receivedNanos > nanos) continue;
-            long sequence = entry.getKey();
+            long number = entry.getKey();
             boolean continues = !runs.isEmpty()
-                    && runs.getLast().sequence() == sequence - 1
+                    && runs.getLast().number() == number - 1
                     && runs.getLast().before() + 1 < maxLength;
             int before = continues ? runs.removeLast().before() + 1 : 0;
-            runs.add(new Available(key, sequence, entry.getValue().hops, before));
+            runs.add(new Available(key, number, entry.getValue().hops, before));
         }
         return runs;
     }
 
-    /** Records the eviction of a message that was published at that time. */
+    /** Records the eviction of a batch that was published at that time. */
     void onEvicted(long publishedNanos, long suspendedNanos) {
         if (publishedNanos < evictedNanos) return;
         evictedNanos = publishedNanos;
         evictedSuspendedNanos = hasUnackedLocal() ? 0 : suspendedNanos;
     }
 
-    /** Returns whether this node has published messages that no peer has acked. Only it can then report their loss. */
+    /** Returns whether this node has published batches that no peer has acked. Only it can then report their loss. */
     boolean hasUnackedLocal() {
-        return local && acked < highestSequence;
+        return local && acked < highest;
     }
 
     /**
-     * Returns the end of the evicted range that starts at {@code first}; less than {@code first} if that message is
+     * Returns the end of the evicted range that starts at {@code first}; before {@code first} if that batch is
      * retained.
      */
-    long evictedUpTo(long first) {
-        Long next = retained.ceilingKey(first);
-        return next == null ? contiguousUpTo : Math.min(contiguousUpTo, next - 1);
+    Position evictedUpTo(long first) {
+        Map.Entry<Long, Retained> next = retained.ceilingEntry(first);
+        return next == null || next.getKey() > contiguousUpTo()
+                ? contiguous
+                : next.getValue().data.start();
     }
 
     /** Returns the end of the gapless prefix that arrived before {@code nanos}. Never decreases. */
     long watermarkAt(long nanos) {
-        while (watermark < contiguousUpTo) {
+        while (watermark < contiguousUpTo()) {
             Map.Entry<Long, Retained> next = retained.higherEntry(watermark);
-            if (next == null || next.getKey() > contiguousUpTo) watermark = contiguousUpTo;
+            if (next == null || next.getKey() > contiguousUpTo()) watermark = contiguousUpTo();
             else if (next.getValue().receivedNanos > nanos) return next.getKey() - 1;
             else watermark = next.getKey();
         }
@@ -259,6 +305,10 @@ final class PublisherLog {
         Link link = new Link(neighbor);
         links.add(link);
         return link;
+    }
+
+    List<Link> links() {
+        return links;
     }
 
     /** Returns the links to all these neighbors, creating missing ones. */
@@ -286,27 +336,26 @@ final class PublisherLog {
         links.remove(linkOrNull(peer));
     }
 
-    /** Frees the memory of the tree; the next message builds it again. */
+    /** Frees the memory of the tree; the next batch builds it again. */
     void clearTree() {
         links.clear();
         links.trimToSize();
         parent = null;
     }
 
-    /** Returns the first message of {@code first..last} that the peer is not known to have; {@code last + 1} if there is none. */
+    /** Returns the first batch of {@code first..last} that the peer is not known to have; {@code last + 1} if there is none. */
     long firstUnknown(Address peer, long first, long last) {
         Link link = linkOrNull(peer);
         if (link != null) first = link.firstUnknown(first);
-        for (Retained message; first <= last && (message = retained.get(first)) != null && message.isHeldBy(peer); )
-            first++;
+        for (Retained batch; first <= last && (batch = retained.get(first)) != null && batch.isHeldBy(peer); ) first++;
         return first;
     }
 
-    /** Records that the peer has everything up to {@code sequence}. */
-    void onAck(Address peer, long sequence) {
-        acked = Math.max(acked, sequence);
+    /** Records that the peer has everything up to {@code number}. */
+    void onAck(Address peer, long number) {
+        acked = Math.max(acked, number);
         Link link = linkOrNull(peer);
-        if (link != null) link.contiguousUpTo = Math.max(link.contiguousUpTo, sequence);
+        if (link != null) link.contiguousUpTo = Math.max(link.contiguousUpTo, number);
     }
 
     /** Records the range that the peer announced. */

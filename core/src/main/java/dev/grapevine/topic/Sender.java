@@ -1,7 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicContext.Task;
 import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Acked;
@@ -12,25 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Sends messages to peers by eager push, lazy announcement or on request. Enforces the send window and handles acks and
- * retries.
- */
+/** Sends batches to peers by eager push, lazy announcement or on request, within each link's window, and retries. */
 final class Sender {
-    /** Maximum number of unacked messages per child. */
-    static final int WINDOW_MESSAGES = 512;
-
-    /** Maximum unacked bytes per child; a single larger message may still be sent. */
-    static final long WINDOW_BYTES = 4 << 20;
-
     private static final int MAX_ANNOUNCED = 64;
     private static final int MAX_LAZY_RANGE = TopicMessage.MAX_ENTRIES / 4;
-    private static final int BEST_EFFORT_PER_ACK = 32;
-    private static final int BURST_MESSAGES = 3; // this many messages per ack indicate a burst, so more may follow
-    private static final int MAX_UNACKED = 16; // at this many unacked messages, the ack is no longer deferred
-    private static final int MAX_ACK_DEFERRALS = 2;
-    private static final int MAX_SERVED = 256; // messages per request
-    private static final int MAX_SERVED_BYTES = 256 << 10;
+    private static final int MAX_SERVED = 256; // batches per request
 
     private final TopicContext context;
     private final GapRepair gapRepair;
@@ -42,31 +28,94 @@ final class Sender {
 
     // ---- payloads
 
-    boolean mayPush(Address peer, int bytes) {
+    /** Returns whether a batch for this peer would be sent at once. */
+    boolean hasRoom(Address peer) {
         PeerLink link = context.peers.get(peer);
-        if (link == null || link.inFlight.isEmpty()) return true;
-        if (link.lagging) return false;
-        if (link.inFlight.size() < WINDOW_MESSAGES && link.bytesInFlight + bytes <= WINDOW_BYTES) return true;
-        link.lagging = true;
-        return false;
+        return link == null || !link.isWindowFull();
     }
 
-    void push(PublisherLog log, long sequence, PublisherLog.Retained message, Address to, boolean requested) {
-        PublisherLog.Link treeLink = requested ? null : log.linkOrNull(to);
-        PublisherId publisher = treeLink != null && treeLink.hasAcked() ? null : log.publisher;
-        int age = context.ageMillis(message.publishedNanos - message.suspendedNanos);
-        context.send(
-                to,
-                new Payload(
-                        log.key, publisher, sequence, message.hops, age, requested, message.bytes, message.content));
-        if (requested) return;
-        long due = context.nowNanos
-                + context.adaptiveTimeout(
-                        log.isReliable() ? context.settings.ackTimeoutNanos() : context.settings.graftTimeoutNanos())
-                + reliableAllowanceNanos(message);
+    /** Pushes a retained batch to a child, now or when its window has room. */
+    void push(PublisherLog log, long number, Address to) {
         PeerLink link = context.peer(to);
-        link.push(new PeerLink.InFlight(log.key, sequence, message.bytes.length, context.nowNanos, due));
-        if (due < link.retryNanos) retryAt(link, due);
+        link.queuePush(new BatchId(log.key, number));
+        sendQueued(link);
+    }
+
+    /** Sends the requested batches that are retained. */
+    void serve(PublisherLog log, Address to, long first, long last) {
+        Position evicted = log.evictedUpTo(first);
+        if (log.isReliable() && first <= evicted.number()) {
+            int suspendedMillis = (int) Math.min(Integer.MAX_VALUE, log.evictedSuspendedNanos / 1_000_000);
+            context.send(
+                    to,
+                    new TopicMessage.Gone(
+                            log.publisher, evicted, context.ageMillis(log.evictedNanos), suspendedMillis));
+        }
+        PeerLink link = context.peer(to);
+        int served = 0;
+        for (PublisherLog.Retained batch :
+                log.retained.subMap(first, true, last, true).values()) {
+            if (served++ == MAX_SERVED) { // the peer can then request more
+                TopicMessage.Watermark more = new TopicMessage.Watermark(log.key, Math.min(last, log.contiguousUpTo()));
+                context.send(to, new TopicMessage.Watermarks(List.of(more)));
+                break;
+            }
+            BatchId id = new BatchId(log.key, batch.data.number());
+            PeerLink.InFlight pending = link.inFlight().get(id);
+            if (pending == null) {
+                link.queueRequest(id);
+            } else if (context.nowNanos >= pending.resendNanos) {
+                pending.isRetried = true;
+                transmit(log, batch, link, pending, true);
+            }
+        }
+        sendQueued(link);
+    }
+
+    private void sendQueued(PeerLink link) {
+        for (PeerLink.Next next; (next = link.poll()) != null; ) {
+            PublisherLog log = context.logs.get(next.id().publisher());
+            long number = next.id().number();
+            PublisherLog.Retained batch = log == null ? null : log.retained.get(number);
+            if (log == null || batch == null) continue; // evicted while it waited; the peer notices the gap
+            if (!next.isRequested()
+                    && (!log.pushesTo(link.address) || log.firstUnknown(link.address, number, number) > number))
+                continue;
+            int bytes = batch.data.inlineBytes();
+            PeerLink.InFlight pending = new PeerLink.InFlight(
+                    bytes, bytes > context.node().maxDatagramBytes(), context.nowNanos, next.isRequested());
+            long timeoutNanos =
+                    log.isReliable() ? context.settings.ackTimeoutNanos() : context.settings.graftTimeoutNanos();
+            pending.dueNanos = context.nowNanos
+                    + context.adaptiveTimeout(timeoutNanos)
+                    + (pending.isLarge ? reliableAllowanceNanos(bytes) : 0);
+            transmit(log, batch, link, pending, next.isRequested());
+            link.add(next.id(), pending);
+            if (pending.dueNanos < link.retryNanos) retryAt(link, pending.dueNanos);
+        }
+    }
+
+    private void transmit(
+            PublisherLog log,
+            PublisherLog.Retained batch,
+            PeerLink link,
+            PeerLink.InFlight pending,
+            boolean isRequested) {
+        PublisherLog.Link treeLink = isRequested ? null : log.linkOrNull(link.address);
+        PublisherId publisher = treeLink != null && treeLink.hasAcked() ? null : log.publisher;
+        int age = context.ageMillis(batch.publishedNanos - batch.suspendedNanos);
+        Payload payload = new Payload(log.key, publisher, batch.hops, age, isRequested, batch.data);
+        boolean isReliable = context.send(link.address, payload, link.isStreaming(log.key, context.nowNanos));
+        long transitNanos =
+                (isRequested ? context.settings.requestTimeoutNanos() : context.settings.ackDelayNanos()) / 2;
+        pending.resendNanos = context.nowNanos
+                + (isReliable ? reliableAllowanceNanos(pending.bytes) : context.withDelay(transitNanos));
+        if (isRequested) batch.addHolder(link.address);
+    }
+
+    // Returns the extra timeout for a batch that goes reliably, so that the transport retransmits it.
+    private static long reliableAllowanceNanos(int bytes) {
+        return 5_000_000_000L + bytes * 4_000L;
     }
 
     private void retryAt(PeerLink link, long nanos) {
@@ -74,63 +123,20 @@ final class Sender {
         context.timers.set(new Timer.Retry(link.address), nanos);
     }
 
-    // Returns the extra timeout for a message that goes reliably, so that the transport retransmits it.
-    private long reliableAllowanceNanos(PublisherLog.Retained message) {
-        return message.bytes.length <= context.node().maxDatagramBytes()
-                ? 0
-                : 5_000_000_000L + message.bytes.length * 4_000L;
-    }
-
-    /** Sends the requested messages that are retained, within the per-peer rate limit. */
-    void serve(PublisherLog log, Address to, long first, long last) {
-        long evictedUpTo = log.evictedUpTo(first);
-        if (log.isReliable() && first <= evictedUpTo)
-            context.send(
-                    to, new TopicMessage.Gone(log.publisher, evictedUpTo, context.ageMillis(log.evictedNanos), (int)
-                            Math.min(Integer.MAX_VALUE, log.evictedSuspendedNanos / 1_000_000)));
-        PeerLink link = context.peer(to);
-        int served = 0;
-        long bytes = 0;
-        for (Map.Entry<Long, PublisherLog.Retained> entry :
-                log.retained.subMap(first, true, last, true).entrySet()) {
-            PublisherLog.Retained message = entry.getValue();
-            long sequence = entry.getKey();
-            if (served >= MAX_SERVED || served > 0 && bytes + message.bytes.length > MAX_SERVED_BYTES) {
-                gapRepair.sendWatermarks(to, List.of(log)); // so that the peer can request more
-                return;
-            }
-            // The message is already in flight: the request crossed it or is a duplicate.
-            long responseNanos =
-                    context.withDelay(context.settings.requestTimeoutNanos() / 2) + reliableAllowanceNanos(message);
-            PeerLink.InFlight pending = link.newest(log.key, sequence, sequence);
-            boolean pushed = pending != null
-                    && context.nowNanos - pending.sentNanos < context.withDelay(context.settings.ackDelayNanos() / 2);
-            if (pushed || link.wasServed(log.key, sequence, context.nowNanos - responseNanos)) continue;
-            if (!link.tryServe(
-                    message.bytes.length, WINDOW_BYTES, context.settings.ackTimeoutNanos(), context.nowNanos)) return;
-            push(log, sequence, message, to, true);
-            if (pending != null) pending.retransmitted = true;
-            link.markServed(log.key, sequence, context.nowNanos);
-            message.addHolder(to);
-            served++;
-            bytes += message.bytes.length;
-        }
-    }
-
     // ---- lazy announcements, batched per link outside the tree
 
-    void announce(Address to, PublisherLog log, long sequence, int hops) {
+    void announce(Address to, PublisherLog log, long number, int hops) {
         PeerLink link = context.peer(to);
         if (link.lazyAnnouncements.isEmpty())
             context.setIfUnset(Task.FLUSH_LAZY, context.nowNanos + context.settings.announceIntervalNanos());
         PeerLink.LazyRange range = null;
         for (PeerLink.LazyRange candidate : link.lazyAnnouncements) if (candidate.log == log) range = candidate;
-        if (range == null || Math.abs(sequence - range.first) >= MAX_LAZY_RANGE) {
-            range = new PeerLink.LazyRange(log, sequence);
+        if (range == null || Math.abs(number - range.first) >= MAX_LAZY_RANGE) {
+            range = new PeerLink.LazyRange(log, number);
             link.lazyAnnouncements.add(range);
         }
-        range.first = Math.min(range.first, sequence);
-        range.last = Math.max(range.last, sequence);
+        range.first = Math.min(range.first, number);
+        range.last = Math.max(range.last, number);
         range.count++;
         range.hops = hops;
         if (link.lazyAnnouncements.size() >= MAX_ANNOUNCED) flushLazy(link);
@@ -138,14 +144,13 @@ final class Sender {
 
     /**
      * Flushes the batched announcements. Both ends of a link usually have the same ones, so the lower address goes
-     * first; the other end waits one more interval and then announces only what the peer has not. A lagging child gets
-     * no payloads, so its announcements are not deferred.
+     * first; the other end waits one more interval and then announces only what the peer has not.
      */
     void flushLazy() {
         Address self = context.node().self().address();
         for (PeerLink link : context.peers.values()) {
             if (link.lazyAnnouncements.isEmpty()) continue;
-            if (link.lazyDeferred || link.lagging || self.compareTo(link.address) < 0) flushLazy(link);
+            if (link.lazyDeferred || self.compareTo(link.address) < 0) flushLazy(link);
             else {
                 link.lazyDeferred = true;
                 context.setIfUnset(Task.FLUSH_LAZY, context.nowNanos + context.settings.announceIntervalNanos());
@@ -180,123 +185,84 @@ final class Sender {
         if (!announced.isEmpty()) context.send(link.address, new TopicMessage.Announce(Urgency.LAZY, announced));
     }
 
-    // ---- acks
+    // ---- acks and retries
 
-    void scheduleAck(PublisherLog log, Address to) {
-        PeerLink link = context.peer(to);
-        // Best-effort messages are acked only occasionally, which is enough for backpressure.
-        if (!log.isReliable()) {
-            if (++link.unackedBestEffort < BEST_EFFORT_PER_ACK) return;
-            link.unackedBestEffort = 0;
-        } else link.unackedReliable++;
-        if (link.acksDue.isEmpty())
-            context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackDelayNanos());
-        link.acksDue.add(log);
-    }
-
-    void ackNow(PublisherLog log, Address to, long sequence) {
-        List<Long> selective = sequence > log.contiguousUpTo ? List.of(sequence) : List.of();
-        context.send(to, new TopicMessage.Ack(List.of(new Acked(log.key, log.contiguousUpTo, selective))));
-    }
-
-    /** Sends the delayed acks. During a burst an ack also waits for the next messages, which saves packets. */
-    void flushAcks() {
-        for (PeerLink link : context.peers.values()) {
-            if (link.acksDue.isEmpty()) continue;
-            if (link.unackedReliable >= BURST_MESSAGES
-                    && link.unackedReliable < MAX_UNACKED
-                    && link.ackDeferrals++ < MAX_ACK_DEFERRALS) {
-                context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackDelayNanos());
-                continue;
-            }
-            link.unackedReliable = 0;
-            link.ackDeferrals = 0;
-            List<Acked> acked = new ArrayList<>();
-            for (PublisherLog log : link.acksDue) acked.add(acked(log));
-            link.acksDue.clear();
-            context.send(link.address, acked, MAX_ANNOUNCED, TopicMessage.Ack::new);
-        }
-    }
-
-    private static Acked acked(PublisherLog log) {
-        if (!log.isReliable()) return new Acked(log.key, log.highestSequence, List.of());
-        if (log.outOfOrder.isEmpty()) return new Acked(log.key, log.contiguousUpTo, List.of());
-        List<Long> newest = log.outOfOrder.reversed().stream()
-                .limit(TopicMessage.MAX_SELECTIVE_ACKS)
-                .toList();
-        return new Acked(log.key, log.contiguousUpTo, newest.reversed());
-    }
-
-    void onAck(Address from, Acked acked) {
-        PublisherLog log = context.logs.get(acked.publisher());
-        if (log == null) return;
-        long low = Math.min(acked.low(), log.highestSequence); // a peer cannot have unpublished messages
+    void onAck(PublisherLog log, Address from, Acked acked) {
+        long low = Math.min(acked.low(), log.highest); // a peer cannot have unpublished batches
         if (log.isReliable()) log.onAck(from, low);
-        PeerLink link = context.peers.get(from);
-        if (link != null) {
-            link.ackedNanos = context.nowNanos;
-            PeerLink.InFlight newest = link.newest(log.key, 0, low);
-            if (newest != null && newest.attempts == 0 && !newest.retransmitted)
-                context.addDelaySample(context.nowNanos - newest.sentNanos);
-            link.release(log.key, 0, low);
-            for (long sequence : acked.selective()) link.release(log.key, sequence, sequence);
-            if (link.inFlight.isEmpty() && link.retryNanos != Long.MAX_VALUE) {
-                link.retryNanos = Long.MAX_VALUE;
-                context.timers.cancel(new Timer.Retry(from));
-            }
-        }
-        for (long sequence : acked.selective()) {
-            PublisherLog.Retained message = log.retained.get(sequence);
-            if (message != null) message.addHolder(from);
+        for (long number : acked.selective()) {
+            PublisherLog.Retained batch = log.retained.get(number);
+            if (batch != null) batch.addHolder(from);
             else if (!log.local
-                    && !log.hasSeen(sequence)
-                    && (!log.isReliable() || sequence <= log.contiguousUpTo + PublisherLog.MAX_AHEAD))
-                gapRepair.addMissing(new MessageId(log.key, sequence), from, context.settings.graftTimeoutNanos());
+                    && !log.hasSeen(number)
+                    && (!log.isReliable() || number <= log.contiguousUpTo() + PublisherLog.MAX_AHEAD))
+                gapRepair.addMissing(new BatchId(log.key, number), from, context.settings.graftTimeoutNanos());
         }
+        PeerLink link = context.peers.get(from);
+        if (link == null) return;
+        PeerLink.InFlight newest = link.release(log.key, 0, low);
+        if (newest != null && newest.isLarge) link.onLargeAcked(context.nowNanos);
+        if (newest != null && !newest.isRetried && !newest.isRequested)
+            context.addDelaySample(context.nowNanos - newest.sentNanos);
+        for (long number : acked.selective()) link.release(new BatchId(log.key, number));
+        onReleased(link);
     }
 
-    /** Re-announces the messages that a peer has not acked in time. */
+    /** Stops waiting for the acks of batches {@code first..last}, because the peer has them or does not want them. */
+    void release(PublisherLog log, Address peer, long first, long last) {
+        PeerLink link = context.peers.get(peer);
+        if (link != null && link.release(log.key, first, last) != null) onReleased(link);
+    }
+
+    private void onReleased(PeerLink link) {
+        sendQueued(link);
+        if (!link.inFlight().isEmpty() || link.retryNanos == Long.MAX_VALUE) return;
+        link.retryNanos = Long.MAX_VALUE;
+        context.timers.cancel(new Timer.Retry(link.address));
+    }
+
+    /** Re-announces the batches that a peer has not acked in time. */
     void retry(Address peer) {
         PeerLink link = context.peers.get(peer);
         if (link == null) return;
         link.retryNanos = Long.MAX_VALUE;
         List<Available> announced = new ArrayList<>();
         long next = Long.MAX_VALUE;
-        for (PeerLink.InFlight pending : List.copyOf(link.inFlight)) {
-            PublisherLog log = context.logs.get(pending.publisher);
+        for (Map.Entry<BatchId, PeerLink.InFlight> entry :
+                List.copyOf(link.inFlight().entrySet())) {
+            BatchId id = entry.getKey();
+            PeerLink.InFlight pending = entry.getValue();
+            PublisherLog log = context.logs.get(id.publisher());
             boolean due = pending.dueNanos <= context.nowNanos;
-            // Best effort: by now the message has arrived or is lost.
-            if (log == null || !context.neighbors.contains(peer) || due && !log.isReliable()) {
-                link.release(pending.publisher, pending.sequence, pending.sequence);
+            // By now a best-effort batch has arrived or is lost. A requested one is requested again.
+            if (log == null || due && (!log.isReliable() || pending.isRequested)) {
+                link.release(id);
                 continue;
             }
             if (due && announced.size() < MAX_ANNOUNCED) {
-                PublisherLog.Retained message = log.retained.get(pending.sequence);
-                announced.add(new Available(log.key, pending.sequence, message == null ? 0 : message.hops));
-                pending.attempts++;
+                PublisherLog.Retained batch = log.retained.get(id.number());
+                announced.add(new Available(log.key, id.number(), batch == null ? 0 : batch.hops));
+                pending.isRetried = true;
                 pending.dueNanos = context.nowNanos
                         + (context.adaptiveTimeout(context.settings.ackTimeoutNanos())
-                                << Math.clamp(pending.attempts - 3, 0, 5));
-                // A child that acks other messages has only lost this one.
-                boolean isSilent = context.nowNanos - link.ackedNanos
-                        >= context.adaptiveTimeout(context.settings.ackTimeoutNanos());
-                if (pending.attempts >= 5 && isSilent) link.lagging = true;
+                                << Math.clamp(++pending.attempts - 3, 0, 5));
             }
             next = Math.min(next, pending.dueNanos);
         }
         if (!announced.isEmpty()) context.send(peer, new TopicMessage.Announce(Urgency.ACK_NEEDED, announced));
         if (next != Long.MAX_VALUE) retryAt(link, Math.max(next, context.nowNanos + context.settings.ackDelayNanos()));
+        sendQueued(link);
     }
 
-    /** Schedules an early retry, because messages to that peer may be lost. */
+    /** Schedules an early retry, because batches to that peer may be lost. */
     void onSendFailed(Address peer) {
         PeerLink link = context.peers.get(peer);
-        if (link == null) return;
-        link.clearServed();
-        if (link.inFlight.isEmpty()) return;
+        if (link == null || link.inFlight().isEmpty()) return;
         long due = context.nowNanos + context.settings.ackTimeoutNanos();
-        for (PeerLink.InFlight pending : link.inFlight) pending.dueNanos = Math.min(pending.dueNanos, due);
-        link.lagging = true;
-        retryAt(link, due);
+        for (PeerLink.InFlight pending : link.inFlight().values()) {
+            pending.dueNanos = Math.min(pending.dueNanos, due);
+            pending.resendNanos = context.nowNanos;
+        }
+        if (due < link.retryNanos) retryAt(link, due);
     }
 }

@@ -22,23 +22,22 @@ final class TopicContext {
     private static final long MAX_DELAY_NANOS = 2_000_000_000L;
     private static final int MAX_DELAY_MULTIPLE =
             5; // upper limit on the multiple of the delay that is added to a timeout
-    private static final long MIN_DELAY_WINDOW_NANOS = 10_000_000_000L;
     private static final long RESUME_NANOS = 1_000_000_000L;
     static final int LOSS_CONFIRMATIONS = 3;
     static final long SWEEP_NANOS = 1_000_000_000L; // shortest time between two sweeps
-    private static final int MAX_PACING_MULTIPLE = 4; // limits the pacing delay between two packets of a burst
-    private static final int MIN_WINDOW =
-            40; // minimum congestion window; larger than the number of messages that a child may leave unacked
 
     sealed interface Timer {
         record Retry(Address peer) implements Timer {}
+
+        /** Probes the children that hold a publisher back. */
+        record Probe(long publisher) implements Timer {}
 
         /** Reminds a member of publishers with messages since {@code sinceNanos}; repeats after {@code waitNanos}. */
         record Remind(String member, long sinceNanos, long waitNanos) implements Timer {}
     }
 
-    /** Identifies a message. As a timer, it fires when the message should be requested. */
-    record MessageId(long publisher, long sequence) implements Timer {}
+    /** Identifies a batch. As a timer, it fires when the batch should be requested. */
+    record BatchId(long publisher, long number) implements Timer {}
 
     /** The timers that exist once per node. */
     enum Task implements Timer {
@@ -61,10 +60,10 @@ final class TopicContext {
     int liveMembers = 1;
     long evictedBeforeNanos = Long.MIN_VALUE / 2; // logs idle since before then may have been evicted
     long joinedNanos = Long.MAX_VALUE; // when this node got its first neighbor
-    long outboxNanos = Long.MAX_VALUE; // when the next batch may be sent
+    long outboxNanos = Long.MAX_VALUE; // since when messages wait for the end of the input
     List<Effect<TopicMessage>> effects = List.of();
 
-    // Cumulative counts.
+    // Cumulative counts. Those of payloads count the messages in them.
     long published;
     long delivered;
     long payloadsSent;
@@ -146,28 +145,35 @@ final class TopicContext {
 
     // ---- effects
 
-    /**
-     * Sends a message with best effort if it fits a packet, otherwise reliably. Content transfers always go reliably, because a lost request
-     * would cost seconds. Other messages are batched until the next tick. A pushed payload is paced: it waits briefly
-     * if a packet has just gone to that peer, and up to four times as long in a burst. Anti-entropy messages are sent
-     * immediately, so that they share the packet of a probe's ack.
-     */
+    /** Sends a message, with best effort if it fits a packet. */
     void send(Address to, TopicMessage message) {
-        int size = sizer.sizeOf(message);
-        boolean isPushed = message instanceof TopicMessage.Payload payload && !payload.requested();
-        if (message instanceof TopicMessage.Payload) payloadsSent++;
+        send(to, message, false);
+    }
+
+    /**
+     * Sends a message. Content transfers always go reliably, because a lost request would cost seconds. Small messages
+     * wait for the end of the node's input, so that those to one peer share a packet; those of anti-entropy do not, so
+     * that they share the packet of a probe's ack.
+     *
+     * @return whether it goes reliably
+     */
+    boolean send(Address to, TopicMessage message, boolean reliably) {
+        if (message instanceof TopicMessage.Payload payload)
+            payloadsSent += payload.batch().messages().count();
         else controlSent++;
-        boolean isAntiEntropy = message instanceof TopicMessage.Compare || message instanceof TopicMessage.Watermarks;
-        if (isAntiEntropy || size > node().maxDatagramBytes() || message instanceof TopicMessage.Transfer) {
-            effects.add(new Effect.Send<>(to, message, !isAntiEntropy));
-            return;
+        if (message instanceof TopicMessage.Compare || message instanceof TopicMessage.Watermarks) {
+            effects.add(new Effect.Send<>(to, message));
+            return false;
         }
-        PeerLink link = peer(to);
-        if (link.outboxBytes + size > node().maxDatagramBytes()) flush(link); // a full packet need not wait
-        if (link.outbox.isEmpty()) link.isBursting = isPushed && nowNanos < link.nextPacketNanos;
-        link.put(message, size);
-        if (!isPushed) link.nextPacketNanos = Math.min(link.nextPacketNanos, nowNanos);
-        outboxNanos = Math.min(outboxNanos, Math.max(nowNanos, link.nextPacketNanos));
+        if (reliably || message instanceof TopicMessage.Transfer || sizer.sizeOf(message) > node().maxDatagramBytes()) {
+            PeerLink link = peers.get(to);
+            if (link != null) link.flushTo(effects); // keeps the order
+            effects.add(new Effect.Send<>(to, message, true));
+            return true;
+        }
+        peer(to).put(message);
+        outboxNanos = nowNanos;
+        return false;
     }
 
     /** Sends entries in messages of at most {@code batchSize} each. */
@@ -176,28 +182,11 @@ final class TopicContext {
             send(to, message.apply(entries.subList(i, Math.min(i + batchSize, entries.size()))));
     }
 
-    private void flush(PeerLink link) {
-        for (TopicMessage message : link.outbox) effects.add(new Effect.Send<>(link.address, message));
-        link.outbox.clear();
-        link.outboxBytes = 0;
-        long minPacingNanos = settings.packetIntervalNanos() + delayNanos / 4;
-        link.pacingNanos = link.isBursting
-                ? Math.max(
-                        minPacingNanos,
-                        Math.min(2 * link.pacingNanos, MAX_PACING_MULTIPLE * settings.packetIntervalNanos()))
-                : minPacingNanos;
-        link.nextPacketNanos = nowNanos + link.pacingNanos;
-    }
-
-    /** Sends the batches that are due. */
+    /** Sends the small messages that wait. */
     void flush() {
-        if (nowNanos < outboxNanos) return;
+        if (outboxNanos == Long.MAX_VALUE) return;
         outboxNanos = Long.MAX_VALUE;
-        for (PeerLink link : peers.values()) {
-            if (link.outbox.isEmpty()) continue;
-            if (nowNanos >= link.nextPacketNanos) flush(link);
-            else outboxNanos = Math.min(outboxNanos, link.nextPacketNanos);
-        }
+        for (PeerLink link : peers.values()) link.flushTo(effects);
     }
 
     void publish(Event event) {
@@ -212,34 +201,13 @@ final class TopicContext {
      */
     private long delayNanos;
 
-    // The minimum delay in the current and the previous window, which is propagation rather than queueing delay.
-    private long minDelayNanos = MAX_DELAY_NANOS;
-    private long previousMinDelayNanos = MAX_DELAY_NANOS;
-    private long windowStartNanos = Long.MIN_VALUE;
-
     /** Adds a delay sample: the time to an ack, or the lateness of a timer. */
     void addDelaySample(long nanos) {
         long extraNanos = Math.clamp(nanos - settings.ackDelayNanos(), 0, MAX_DELAY_NANOS);
-        if (windowStartNanos == Long.MIN_VALUE || nowNanos - windowStartNanos > MIN_DELAY_WINDOW_NANOS) {
-            windowStartNanos = nowNanos;
-            previousMinDelayNanos = minDelayNanos;
-            minDelayNanos = MAX_DELAY_NANOS;
-        }
-        minDelayNanos = Math.min(minDelayNanos, extraNanos);
         long step = (delayNanos + settings.ackDelayNanos() / 8) / 16 + 1;
         delayNanos = extraNanos > delayNanos
                 ? Math.min(extraNanos, delayNanos + 3 * step)
                 : Math.max(extraNanos, delayNanos - step);
-    }
-
-    /**
-     * Returns the congestion window, at most {@code max} messages. Delay above the minimum means queueing, and more
-     * messages would only queue longer (after TCP Vegas, Brakmo and Peterson 1995).
-     */
-    int congestionWindow(int max) {
-        long queued = Math.max(0, delayNanos - Math.min(minDelayNanos, previousMinDelayNanos));
-        return (int) Math.max(
-                Math.min(max, MIN_WINDOW), max * settings.ackDelayNanos() / (settings.ackDelayNanos() + queued));
     }
 
     /** Returns {@code nanos} plus the current delay. */

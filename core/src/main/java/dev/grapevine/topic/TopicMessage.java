@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The topic protocol's messages. A numeric {@code publisher} is a {@link PublisherId#key()}. */
+/** The topic protocol's messages. A numeric {@code publisher} is a {@link PublisherId#key()}; numbers are those of {@link Batch}es. */
 public sealed interface TopicMessage extends Encodable {
-    /** Largest sequence; no publisher reaches it. */
-    long MAX_SEQUENCE = 1L << 56;
+    /** Largest batch number; no publisher reaches it. */
+    long MAX_NUMBER = 1L << 56;
 
     /** The hop count saturates at this value. */
     int MAX_HOPS = 255;
@@ -32,82 +32,68 @@ public sealed interface TopicMessage extends Encodable {
     int MAX_HASHES = 256;
 
     /**
-     * A published message.
+     * A published batch.
      *
      * @param key of the publisher
-     * @param publisher null if the receiver has acked earlier messages and so knows it
+     * @param publisher null if the receiver has acked earlier batches and so knows it
      * @param hops links from the publisher to the sender
      * @param ageMillis time since publication
      * @param requested whether the receiver requested it; otherwise it was pushed along the tree
-     * @param bytes empty for a large message
-     * @param content id of a large message's payload
      */
-    record Payload(
-            long key,
-            @Nullable PublisherId publisher,
-            long sequence,
-            int hops,
-            int ageMillis,
-            boolean requested,
-            byte[] bytes,
-            @Nullable ContentId content)
+    record Payload(long key, @Nullable PublisherId publisher, int hops, int ageMillis, boolean requested, Batch batch)
             implements TopicMessage {
         @Override
         public Payload visitBody(Fields f) {
-            int flags = f.u8((requested ? 1 : 0) | (content == null ? 0 : 2) | (publisher == null ? 4 : 0), 0, 7);
-            PublisherId from = publisher == null || (flags & 4) != 0 ? null : publisher.visitFields(f);
+            int flags = f.u8((requested ? 1 : 0) | (publisher == null ? 2 : 0), 0, 3);
+            PublisherId from = publisher == null || (flags & 2) != 0 ? null : publisher.visitFields(f);
             long visitedKey = from == null ? f.i64(key) : f.isReading() ? from.key() : key;
-            long visitedSequence = f.varint(sequence, 1, MAX_SEQUENCE);
             int visitedHops = f.varint(hops, 0, MAX_HOPS);
             int age = f.varint(ageMillis, 0, Integer.MAX_VALUE);
-            ContentId large = (flags & 2) == 0 ? null : (content == null ? ContentId.NONE : content).visitFields(f);
-            byte[] small = large == null ? f.bytes(bytes, MAX_BYTES) : bytes;
-            return f.isReading()
-                    ? new Payload(visitedKey, from, visitedSequence, visitedHops, age, (flags & 1) != 0, small, large)
-                    : this;
+            Batch visited = batch.visitFields(f);
+            return f.isReading() ? new Payload(visitedKey, from, visitedHops, age, (flags & 1) != 0, visited) : this;
         }
     }
 
     /**
-     * A message that the sender has, {@code hops} links from the publisher, and the {@code before} messages that
+     * A batch that the sender has, {@code hops} links from the publisher, and the {@code before} batches that
      * precede it.
      *
-     * @param before less than {@code sequence}; an announcement covers at most 4096 messages
+     * @param before less than {@code number}; an announcement covers at most 4096 batches
      */
-    record Available(long publisher, long sequence, int hops, int before) implements Encodable {
-        Available(long publisher, long sequence, int hops) {
-            this(publisher, sequence, hops, 0);
+    record Available(long publisher, long number, int hops, int before) implements Encodable {
+        Available(long publisher, long number, int hops) {
+            this(publisher, number, hops, 0);
         }
 
         long first() {
-            return sequence - before;
+            return number - before;
         }
 
         @Override
         public Available visitFields(Fields f) {
             long key = f.i64(publisher);
-            long last = f.varint(sequence, 1, MAX_SEQUENCE);
+            long last = f.varint(number, 1, MAX_NUMBER);
             int visitedHops = f.varint(2 * hops + (before > 0 ? 1 : 0), 0, 2 * MAX_HOPS + 1);
             int more = visitedHops % 2 == 0 ? 0 : f.varint(before, 0, (int) Math.min(MAX_ENTRIES, last - 1));
             return f.isReading() ? new Available(key, last, visitedHops / 2, more) : this;
         }
     }
 
-    /** When a node that lacks an announced message should request it. */
+    /** When a node that lacks an announced batch should request it. */
     enum Urgency {
         /** Only if the tree does not deliver it; immediately if the node has no parent. */
         LAZY,
-        /** Immediately. The sender pushed the message and got no ack, so a node that has it must ack. */
+        /** Immediately. The sender pushed the batch and got no ack, so a node that has it must ack. */
         ACK_NEEDED
     }
 
-    /** Announces messages that the sender has (Plumtree's IHAVE). */
+    /** Announces batches that the sender has (Plumtree's IHAVE). */
     record Announce(Urgency urgency, List<Available> available) implements TopicMessage {
         @Override
         public Announce visitBody(Fields f) {
             Urgency visited = f.enumValue(urgency, Examples.URGENCIES);
             List<Available> all = f.list(available, MAX_ENTRIES, 10, new Available(0, 1, 0));
-            long count = 0; // a few bytes can announce many messages
+            long count = 0; // a few bytes can announce many batches
             for (Available range : all) count += 1L + range.before();
             f.check(count <= MAX_ENTRIES);
             return new Announce(visited, all);
@@ -115,20 +101,20 @@ public sealed interface TopicMessage extends Encodable {
     }
 
     /**
-     * Requests messages {@code first..last}. The responses are payloads, and {@link Gone} for evicted ones.
+     * Requests batches {@code first..last}. The responses are payloads, and {@link Gone} for evicted ones.
      *
-     * @param graft whether to push that publisher's messages eagerly from now on
+     * @param graft whether to push that publisher's batches eagerly from now on
      */
     record Want(long publisher, long first, long last, boolean graft) implements TopicMessage {
         @Override
         public Want visitBody(Fields f) {
             long key = f.i64(publisher);
-            long from = f.varint(first, 1, MAX_SEQUENCE);
-            return new Want(key, from, from + f.varint(last - first, 0, MAX_SEQUENCE - from), f.flag(graft));
+            long from = f.varint(first, 1, MAX_NUMBER);
+            return new Want(key, from, from + f.varint(last - first, 0, MAX_NUMBER - from), f.flag(graft));
         }
     }
 
-    /** Asks the receiver to announce that publisher's messages instead of pushing them. */
+    /** Asks the receiver to announce that publisher's batches instead of pushing them. */
     record Prune(long publisher) implements TopicMessage {
         @Override
         public Prune visitBody(Fields f) {
@@ -136,28 +122,32 @@ public sealed interface TopicMessage extends Encodable {
         }
     }
 
-    /** A cumulative ack up to {@code low}, which includes skipped messages, and selective acks above it. */
-    record Acked(long publisher, long low, List<Long> selective) implements Encodable {
+    /**
+     * A cumulative ack up to {@code low}, which includes skipped batches, and selective acks above it.
+     *
+     * @param limit the {@link Position#offset} below which the sender has room for new batches; 0 for best effort
+     */
+    record Acked(long publisher, long low, List<Long> selective, long limit) implements Encodable {
         @Override
         public Acked visitFields(Fields f) {
             long key = f.i64(publisher);
-            long upTo = f.varint(low, 0, MAX_SEQUENCE);
+            long upTo = f.varint(low, 0, MAX_NUMBER);
             int count = f.count(selective.size(), MAX_SELECTIVE_ACKS, 1);
             List<Long> visited = f.isReading() ? new ArrayList<>(count) : selective;
             long last = upTo;
             for (int i = 0; i < count; i++) {
-                last += f.varint(f.isReading() ? 1 : selective.get(i) - last, 1, MAX_SEQUENCE - last);
+                last += f.varint(f.isReading() ? 1 : selective.get(i) - last, 1, MAX_NUMBER - last);
                 if (f.isReading()) visited.add(last);
             }
-            return new Acked(key, upTo, visited);
+            return new Acked(key, upTo, visited, f.varint(limit, 0, Position.MAX_OFFSET));
         }
     }
 
-    /** Acks messages. */
+    /** Acks batches. */
     record Ack(List<Acked> acked) implements TopicMessage {
         @Override
         public Ack visitBody(Fields f) {
-            return new Ack(f.list(acked, MAX_ENTRIES, 10, new Acked(0, 0, List.of())));
+            return new Ack(f.list(acked, MAX_ENTRIES, 10, new Acked(0, 0, List.of(), 0)));
         }
     }
 
@@ -176,11 +166,11 @@ public sealed interface TopicMessage extends Encodable {
         }
     }
 
-    /** The sender has seen every message from {@code publisher} up to sequence number {@code top}. */
+    /** The sender has seen every batch from {@code publisher} up to batch number {@code top}. */
     record Watermark(long publisher, long top) implements Encodable {
         @Override
         public Watermark visitFields(Fields f) {
-            return new Watermark(f.i64(publisher), f.varint(top, 0, MAX_SEQUENCE));
+            return new Watermark(f.i64(publisher), f.varint(top, 0, MAX_NUMBER));
         }
     }
 
@@ -193,30 +183,30 @@ public sealed interface TopicMessage extends Encodable {
     }
 
     /**
-     * The sender has evicted the messages up to {@code last}. The newest was published {@code ageMillis} ago, or up to
+     * The sender has evicted the batches up to {@code last}. The newest was published {@code ageMillis} ago, or up to
      * {@code suspendedMillis} earlier if a holder's host was suspended since.
      */
-    record Gone(PublisherId publisher, long last, int ageMillis, int suspendedMillis) implements TopicMessage {
+    record Gone(PublisherId publisher, Position last, int ageMillis, int suspendedMillis) implements TopicMessage {
         @Override
         public Gone visitBody(Fields f) {
             return new Gone(
                     publisher.visitFields(f),
-                    f.varint(last, 1, MAX_SEQUENCE),
+                    last.visitFields(f),
                     f.varint(ageMillis, 0, Integer.MAX_VALUE),
                     f.varint(suspendedMillis, 0, Integer.MAX_VALUE));
         }
     }
 
-    /** The publisher asks each member for a {@link Report} as soon as it has everything up to {@code sequence}. */
-    record Inquire(long publisher, long sequence) implements TopicMessage {
+    /** The publisher asks each member for a {@link Report} as soon as it has everything up to {@code number}. */
+    record Inquire(long publisher, long number) implements TopicMessage {
         @Override
         public Inquire visitBody(Fields f) {
-            return new Inquire(f.i64(publisher), f.varint(sequence, 1, MAX_SEQUENCE));
+            return new Inquire(f.i64(publisher), f.varint(number, 1, MAX_NUMBER));
         }
     }
 
     /**
-     * Reports to the publisher that this process of a member has received messages {@code first..last}, with their
+     * Reports to the publisher that this process of a member has received batches {@code first..last}, with their
      * payloads.
      */
     record Report(long publisher, String member, long generation, long first, long last) implements TopicMessage {
@@ -225,9 +215,17 @@ public sealed interface TopicMessage extends Encodable {
             return new Report(
                     f.i64(publisher),
                     f.string(member, 1, PublisherId.MAX_ORIGIN_BYTES),
-                    f.varint(generation, 0, MAX_SEQUENCE),
-                    f.varint(first, 1, MAX_SEQUENCE),
-                    f.varint(last, 1, MAX_SEQUENCE));
+                    f.varint(generation, 0, MAX_NUMBER),
+                    f.varint(first, 1, MAX_NUMBER),
+                    f.varint(last, 1, MAX_NUMBER));
+        }
+    }
+
+    /** Asks a child whose window is closed for an {@link Ack} with its limit, like TCP's zero-window probe. */
+    record WindowProbe(long publisher) implements TopicMessage {
+        @Override
+        public WindowProbe visitBody(Fields f) {
+            return new WindowProbe(f.i64(publisher));
         }
     }
 
@@ -243,18 +241,20 @@ public sealed interface TopicMessage extends Encodable {
     final class Examples {
         private static final List<Urgency> URGENCIES = List.of(Urgency.values());
         private static final PublisherId PUBLISHER = new PublisherId("-", "-", 0, Guarantee.BEST_EFFORT, 0);
+        private static final Position FIRST = new Position(1, 1, 0);
         private static final List<TopicMessage> ALL = List.of(
-                new Payload(0, PUBLISHER, 1, 0, 0, false, new byte[0], null),
+                new Payload(0, PUBLISHER, 0, 0, false, new Batch(FIRST, Messages.of(new byte[0]), null)),
                 new Announce(Urgency.LAZY, List.of()),
                 new Want(0, 1, 1, false),
                 new Prune(0),
                 new Ack(List.of()),
                 new Compare(0, List.of()),
                 new Watermarks(List.of()),
-                new Gone(PUBLISHER, 1, 0, 0),
+                new Gone(PUBLISHER, FIRST, 0, 0),
                 new Inquire(0, 1),
                 new Transfer(new TransferMessage.Absent(ContentId.NONE)),
-                new Report(0, "-", 0, 1, 1));
+                new Report(0, "-", 0, 1, 1),
+                new WindowProbe(0));
     }
 
     /** Visits the fields that follow the type tag. */

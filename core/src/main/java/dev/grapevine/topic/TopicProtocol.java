@@ -9,7 +9,7 @@ import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
-import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicContext.Task;
 import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Acked;
@@ -20,28 +20,32 @@ import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.function.LongPredicate;
 
 /**
  * Pub/sub over epidemic broadcast trees (Plumtree: Leitão, Pereira, Rodrigues, SRDS 2007), with one tree per publisher
  * and these additions:
  * <ul>
- * <li>Links start lazy. Each node requests a publisher's first message from the first peer that announces it, and those
+ *   <li>The unit is a {@link Batch} of messages, which the publisher forms and nobody else unpacks before delivery.
+ * <li>Links start lazy. Each node requests a publisher's first batch from the first peer that announces it, and those
  *     requests form the tree.
- * <li>Pushes are acked in batches. An unacked message is re-announced to the child, which acks or requests it. So a
+ * <li>Pushes are acked cumulatively. An unacked batch is re-announced to the child, which acks or requests it. So a
  *     lost payload is retransmitted once, and a lost ack costs no payload.
- * <li>A node that sees a sequence gap requests the missing messages from its parent immediately.
- * <li>A node that gets a message by another path notifies its parent immediately. Nodes do not push to peers that are
- *     known to have a message.
+ * <li>A node that sees a gap requests the missing batches from its parent immediately.
+ * <li>A node that gets a batch by another path notifies its parent immediately. Nodes do not push to peers that are
+ *     known to have a batch.
  * <li>Anti-entropy repairs whatever else was missed and serves late joiners.
  * <li>A large message travels as a content id; see {@link LargeMessages}.
  * </ul>
  *
- * <p>Memory is bounded whatever peers send. A slow child gets announcements instead of payloads until it has caught up,
- * so it does not hold back the others.
+ * <p>Memory is bounded whatever peers send. {@link FlowControl} slows a publisher down before any member would lose messages.
  */
 public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>, Drainable {
-    /** Cumulative counts. {@code payloadsReceived} includes duplicates. */
+    /** The longest that a slow member or subscriber holds a publisher back. */
+    public static final long CUT_OFF_NANOS = 10_000_000_000L;
+
+    /** Cumulative counts, of messages rather than batches. {@code payloadsReceived} includes duplicates. */
     public record Metrics(
             long published, long delivered, long payloadsSent, long payloadsReceived, long controlSent, long lost) {}
 
@@ -49,7 +53,9 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     private final LargeMessages largeMessages;
     final MessageStore store;
     private final GapRepair gapRepair;
+    private final FlowControl flow;
     private final Sender sender;
+    private final Acks acks;
     private final BroadcastTree tree;
     private final PublishQueue publishQueue;
 
@@ -66,10 +72,12 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         largeMessages = new LargeMessages(context);
         store = new MessageStore(context, largeMessages);
         outages = new OutageTracker(context);
-        gapRepair = new GapRepair(context, store, outages);
+        flow = new FlowControl(context, largeMessages);
+        acks = new Acks(context, flow);
+        gapRepair = new GapRepair(context, store, outages, flow);
         sender = new Sender(context, gapRepair);
-        tree = new BroadcastTree(context, largeMessages, store, gapRepair, sender);
-        publishQueue = new PublishQueue(context, largeMessages, store, tree);
+        tree = new BroadcastTree(context, largeMessages, store, gapRepair, sender, acks, flow);
+        publishQueue = new PublishQueue(context, largeMessages, store, tree, sender, flow);
     }
 
     @Override
@@ -85,6 +93,14 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             case Input.CommandReceived(long id, TopicCommand.Publish publish) -> publishQueue.publish(id, publish);
             case Input.CommandReceived(long id, TopicCommand.CountDeliveries request) ->
                 publishQueue.countDeliveries(id, request);
+            case Input.CommandReceived(long id, TopicCommand.Pause(long subscriber, String topic)) -> {
+                flow.pause(subscriber, topic);
+                effects.add(new Effect.Complete<>(id));
+            }
+            case Input.CommandReceived(long id, TopicCommand.Resume(long subscriber)) -> {
+                flow.resume(subscriber);
+                effects.add(new Effect.Complete<>(id));
+            }
             case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change);
             case Input.MembershipChanged(SelfChanged(Member self, Member before)) -> {
                 if (self.generation() != before.generation()) publishQueue.onNewGeneration(self.generation());
@@ -109,9 +125,9 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         publishQueue.drain();
         for (List<LargeMessages.Completed> completed; !(completed = largeMessages.pollCompleted()).isEmpty(); ) {
             for (LargeMessages.Completed fetch : completed) {
-                if (fetch.arrived()) store.deliver(fetch.log(), fetch.sequence());
-                else store.onContentLost(fetch.log(), fetch.sequence());
-                publishQueue.report(fetch.log());
+                if (fetch.arrived()) store.deliver(fetch.log(), fetch.number());
+                else store.onContentLost(fetch.log(), fetch.number());
+                onProgress(fetch.log());
             }
         }
         if (input instanceof Input.Tick) context.flush();
@@ -125,14 +141,14 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         for (PublisherLog log : context.logs.values()) {
             if (!log.isReliable() || log.retained.isEmpty()) continue;
             // Only what is retained: a newcomer must not wait for a message that this node has given up.
-            for (Long first = log.retained.firstKey(); first != null && first <= log.contiguousUpTo; ) {
+            for (Long first = log.retained.firstKey(); first != null && first <= log.contiguousUpTo(); ) {
                 long last = first;
-                while (last < log.contiguousUpTo && log.retained.containsKey(last + 1)) last++;
+                while (last < log.contiguousUpTo() && log.retained.containsKey(last + 1)) last++;
                 ranges.add(new SequenceRange(log.key, first, last));
                 first = log.retained.higherKey(last);
             }
             for (Available run : log.beyondGap(Long.MAX_VALUE, PublisherLog.MAX_AHEAD))
-                ranges.add(new SequenceRange(log.key, run.first(), run.sequence()));
+                ranges.add(new SequenceRange(log.key, run.first(), run.number()));
         }
         return ranges;
     }
@@ -140,19 +156,12 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     @Override
     public boolean contains(SequenceRange range) {
         PublisherLog log = context.logs.get(range.source());
-        if (log == null) return false;
-        if (log.local || log.contiguousUpTo >= range.last()) return true;
-        return range.first() > log.contiguousUpTo
-                && range.first() <= range.last()
-                && log.outOfOrder
-                                .subSet(range.first(), true, range.last(), true)
-                                .size()
-                        > range.last() - range.first();
+        return log != null && (log.local || log.hasSeen(range.first(), range.last()));
     }
 
     @Override
     public boolean isWrite(Object command) {
-        return command instanceof TopicCommand.Publish;
+        return command instanceof TopicCommand.Publish publish && !publish.isOnCredit();
     }
 
     @Override
@@ -180,9 +189,13 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
 
     @Override
     public String describe(SequenceRange range) {
-        PublisherId publisher = Objects.requireNonNull(context.logs.get(range.source())).publisher;
-        return "messages " + range.first() + ".." + range.last() + " of " + publisher.origin() + " on topic "
-                + publisher.topic();
+        PublisherLog log = Objects.requireNonNull(context.logs.get(range.source()));
+        SortedMap<Long, PublisherLog.Retained> batches = log.retained.subMap(range.first(), range.last() + 1);
+        String numbers = batches.isEmpty()
+                ? ""
+                : (batches.firstEntry().getValue().data.start().sequence() + 1) + ".."
+                        + batches.lastEntry().getValue().data.end().sequence() + " ";
+        return "messages " + numbers + "of " + log.publisher.origin() + " on topic " + log.publisher.topic();
     }
 
     @Override
@@ -230,18 +243,24 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             Timer due = context.timers.pollDue(context.nowNanos);
             if (due == null) return;
             // If this node's own timer fired late, extend the timeout instead of blaming the peer.
-            boolean isTimeout = due instanceof Timer.Retry || due instanceof MessageId;
+            boolean isTimeout = due instanceof Timer.Retry || due instanceof BatchId;
             if (isTimeout && context.nowNanos - deadline > context.settings.ackDelayNanos()) {
                 context.addDelaySample(context.nowNanos - deadline);
                 context.timers.set(due, context.nowNanos + context.settings.ackDelayNanos());
                 continue;
             }
             switch (due) {
-                case Task.FLUSH_ACKS -> sender.flushAcks();
+                case Task.FLUSH_ACKS -> acks.flush();
                 case Task.FLUSH_LAZY -> sender.flushLazy();
                 case Timer.Retry(Address peer) -> sender.retry(peer);
+                case Timer.Probe(long publisher) -> {
+                    PublisherLog log = context.logs.get(publisher);
+                    if (log == null) continue;
+                    flow.probe(log);
+                    acks.updateParent(log);
+                }
                 case Timer.Remind remind -> gapRepair.remind(remind);
-                case MessageId missing -> gapRepair.onMissingTimeout(missing);
+                case BatchId missing -> gapRepair.onMissingTimeout(missing);
                 case Task.SWEEP -> {
                     store.sweep();
                     publishQueue.sweep();
@@ -262,7 +281,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         switch (message) {
             case TopicMessage.Payload payload -> {
                 PublisherLog log = tree.onPayload(from, payload);
-                if (log != null) publishQueue.report(log);
+                if (log != null) onProgress(log);
             }
             case TopicMessage.Announce(Urgency urgency, List<Available> available) -> {
                 for (Available entry : available) tree.onAnnounced(from, urgency, entry);
@@ -278,7 +297,11 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                 if (log != null) tree.makeLazy(log, from);
             }
             case TopicMessage.Ack(List<Acked> acked) -> {
-                for (Acked entry : acked) sender.onAck(from, entry);
+                for (Acked entry : acked) onAck(from, entry);
+            }
+            case TopicMessage.WindowProbe(long publisher) -> {
+                PublisherLog log = context.logs.get(publisher);
+                if (log != null) acks.ackNow(log, from, 0);
             }
             case TopicMessage.Compare compare -> gapRepair.onCompare(from, compare.ageMillis(), compare.hashes());
             case TopicMessage.Watermarks(List<Watermark> watermarks) -> {
@@ -290,6 +313,20 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             case TopicMessage.Transfer(TransferMessage transfer) ->
                 largeMessages.transfers.onMessage(from, transfer, context.nowNanos);
         }
+    }
+
+    private void onAck(Address from, Acked acked) {
+        PublisherLog log = context.logs.get(acked.publisher());
+        if (log == null) return;
+        sender.onAck(log, from, acked);
+        flow.onAck(log, from, acked);
+        acks.updateParent(log);
+    }
+
+    /** Tells those who wait for it that more of a log has arrived. */
+    private void onProgress(PublisherLog log) {
+        publishQueue.report(log);
+        acks.updateParent(log);
     }
 
     // ---- accessors

@@ -162,7 +162,8 @@ class ExtremeValuesTest {
         void published(int node, Event event) {
             switch (event) {
                 case Rumor rumor -> received(node, "rumor", rumor.payload());
-                case TopicEvent.Delivered message -> received(node, "topic", message.bytes());
+                case TopicEvent.Delivered message ->
+                    received(node, "topic", message.messages().bytes());
                 case QueryReceived query -> received(node, "query", query.payload());
                 default -> {}
             }

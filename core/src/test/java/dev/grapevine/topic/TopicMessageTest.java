@@ -29,28 +29,41 @@ class TopicMessageTest {
     private static final ContentId CONTENT = Content.of(new byte[100]).id();
 
     private static final List<TopicMessage> SAMPLES = List.of(
-            new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 1, 0, 0, false, new byte[0], null),
+            new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 0, 0, false, Batches.single(1, new byte[0])),
             new TopicMessage.Payload(
                     PUBLISHER.key(),
                     PUBLISHER,
-                    TopicMessage.MAX_SEQUENCE,
                     255,
                     Integer.MAX_VALUE,
                     true,
-                    new byte[] {1, 2, 3},
-                    null),
-            new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 3, 1, 7, false, new byte[0], CONTENT),
+                    Batches.single(TopicMessage.MAX_NUMBER, new byte[] {1, 2, 3})),
+            new TopicMessage.Payload(
+                    PUBLISHER.key(),
+                    PUBLISHER,
+                    1,
+                    7,
+                    false,
+                    Batch.after(Batches.end(2), Messages.of(new byte[100]), CONTENT)),
+            new TopicMessage.Payload(
+                    7,
+                    null,
+                    1,
+                    7,
+                    false,
+                    Batch.after(Batches.end(2), new Messages(3, new byte[] {1, 7, 0, 2, 8, 9}), null)),
+            new TopicMessage.WindowProbe(5),
             new TopicMessage.Announce(Urgency.ACK_NEEDED, List.of()),
             new TopicMessage.Announce(
                     Urgency.ACK_NEEDED, List.of(new Available(-1, 7, 3), new Available(5, 1L << 40, 0, 4000))),
             new TopicMessage.Want(Long.MIN_VALUE, 5, 5, true),
             new TopicMessage.Want(3, 1, 1_000_000, false),
             new TopicMessage.Prune(42),
-            new TopicMessage.Ack(List.of(new Acked(1, 0, List.of(2L, 3L, 900L)), new Acked(2, 77, List.of()))),
+            new TopicMessage.Ack(List.of(
+                    new Acked(1, 0, List.of(2L, 3L, 900L), 0), new Acked(2, 77, List.of(), Position.MAX_OFFSET))),
             new TopicMessage.Compare(0, List.of(Integer.MIN_VALUE)),
             new TopicMessage.Compare(Integer.MAX_VALUE, List.of(1, 2, 3, 4)),
-            new TopicMessage.Watermarks(List.of(new Watermark(9, 0), new Watermark(8, TopicMessage.MAX_SEQUENCE))),
-            new TopicMessage.Gone(PUBLISHER, 9, 60_000, 0),
+            new TopicMessage.Watermarks(List.of(new Watermark(9, 0), new Watermark(8, TopicMessage.MAX_NUMBER))),
+            new TopicMessage.Gone(PUBLISHER, Batches.end(9), 60_000, 0),
             new TopicMessage.Transfer(new TransferMessage.Absent(CONTENT)),
             new TopicMessage.Inquire(11, 1),
             new TopicMessage.Report(11, "b", 7, 2, 3));

@@ -122,7 +122,7 @@ class TopicNetTest {
         net.run(30 * SECOND);
         Set<Long> accountedFor = new LinkedHashSet<>();
         for (Delivered published : delivered(4))
-            assertThat(accountedFor.add(published.sequence())).isTrue();
+            assertThat(accountedFor.add(published.firstSequence())).isTrue();
         assertThat(accountedFor.size()).isEqualTo(outageSeconds < 60 ? before + 10 + after : before + after);
         for (ProtocolNet.Published published : net.events())
             if (published.event() instanceof Lost(PublisherId publisherId, long first, long last)) {
@@ -159,7 +159,8 @@ class TopicNetTest {
             if (!net.isUp(node) || node == lateJoiner && !guarantee.isReliable()) continue;
             Map<Long, byte[]> received = new LinkedHashMap<>();
             for (Delivered published : delivered(node))
-                assertThat(received.put(published.sequence(), published.bytes()))
+                assertThat(received.put(
+                                published.firstSequence(), published.messages().bytes()))
                         .isNull();
             assertThat(received).as("node %s", node).hasSize(7);
             if (guarantee == Guarantee.FIFO)
@@ -185,8 +186,8 @@ class TopicNetTest {
         net.run(5 * SECOND);
         net.heal();
         net.run(20 * SECOND);
-        assertThat(delivered(1)).extracting(Delivered::sequence).containsExactly(1L, 2L, 3L, 4L);
-        assertThat(delivered(2)).extracting(Delivered::sequence).containsExactly(1L, 3L, 4L);
+        assertThat(delivered(1)).extracting(Delivered::firstSequence).containsExactly(1L, 2L, 3L, 4L);
+        assertThat(delivered(2)).extracting(Delivered::firstSequence).containsExactly(1L, 3L, 4L);
         assertThat(net.events())
                 .filteredOn(
                         published -> published.event() instanceof Lost(PublisherId publisherId, long first, long last)
@@ -214,7 +215,7 @@ class TopicNetTest {
             assertThat(delivered(node)).hasSize(403).doesNotHaveDuplicates();
             Set<String> messageIds = new LinkedHashSet<>();
             for (Delivered published : delivered(node))
-                messageIds.add(published.publisher() + " " + published.sequence());
+                messageIds.add(published.publisher() + " " + published.firstSequence());
             assertThat(messageIds).hasSize(403);
         }
         assertThat(delivered(1).getLast().publisher().generation()).isEqualTo(7);
@@ -242,7 +243,8 @@ class TopicNetTest {
         for (int i = 0; i < 3; i++)
             net.inject(
                     2,
-                    new Input.Received<>(net.address(0), new TopicMessage.Gone(publisherId, 1, 5 * MINUTE_MILLIS, 0)));
+                    new Input.Received<>(
+                            net.address(0), new TopicMessage.Gone(publisherId, Batches.end(1), 5 * MINUTE_MILLIS, 0)));
         assertThat(lost(2)).containsExactly("1..1");
     }
 
@@ -290,7 +292,7 @@ class TopicNetTest {
         start(3);
         PublisherId publisherId = new PublisherId("t", "gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
         var second = new TopicMessage.Payload(
-                publisherId.key(), publisherId, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
+                publisherId.key(), publisherId, 0, MINUTE_MILLIS - 1, true, Batches.single(2, new byte[3]));
         net.inject(2, new Input.Received<>(net.address(0), second));
         net.run(5 * SECOND);
         assertThat(delivered(2)).hasSize(1);
@@ -457,7 +459,7 @@ class TopicNetTest {
         net.run(3 * HOUR);
         PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.FIFO, MINUTE_MILLIS);
         var response = new TopicMessage.Payload(
-                publisherId.key(), publisherId, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
+                publisherId.key(), publisherId, 0, 120 * MINUTE_MILLIS, true, Batches.single(5, new byte[3]));
         for (int i = 0; i < 3; i++) {
             assertThat(lost(2)).isEmpty(); // a single such packet is ignored
             net.inject(2, new Input.Received<>(net.address(0), response));
@@ -471,7 +473,8 @@ class TopicNetTest {
     void aMessageQueuedDuringAPauseAgesByThatPause() {
         start(3);
         PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
-        var message = new TopicMessage.Payload(publisherId.key(), publisherId, 1, 0, 0, false, new byte[3], null);
+        var message =
+                new TopicMessage.Payload(publisherId.key(), publisherId, 0, 0, false, Batches.single(1, new byte[3]));
         net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(60 * HOUR, 1)));
         net.inject(2, new Input.Received<>(net.address(0), message));
         assertThat(delivered(2)).isEmpty();
@@ -642,7 +645,7 @@ class TopicNetTest {
         net.submit(3, new TopicCommand.CountDeliveries(publisherId, 1));
         net.run(50 * MS);
         var response = net.submit(3, new TopicCommand.CountDeliveries(publisherId, 1));
-        assertThat(response.result()).isEqualTo(new TopicCommand.Delivery(1, 50, List.of(), false));
+        assertThat(response.result()).isEqualTo(new TopicCommand.Delivery(50, List.of(), false));
     }
 
     @Test

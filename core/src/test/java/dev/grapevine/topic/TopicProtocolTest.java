@@ -49,6 +49,7 @@ class TopicProtocolTest {
     private static final PublisherId REMOTE = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
     private static final PublisherId LOCAL = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
     private static final long KEY = REMOTE.key();
+    private static final long WINDOW = 1 << 20; // half of the retention
 
     /** A protocol context with a fixed time and member count. */
     private record FixedContext(long nowNanos, int liveMembers) implements ProtocolContext {
@@ -141,8 +142,8 @@ class TopicProtocolTest {
     }
 
     private static Effect<TopicMessage> delivered(PublisherId publisher, long sequence, Address from, long nowNanos) {
-        return new Effect.Publish<>(
-                new TopicEvent.Delivered(publisher, sequence, BYTES, from, from.equals(A) ? 0 : 1, nowNanos));
+        return new Effect.Publish<>(new TopicEvent.Delivered(
+                publisher, sequence, new Messages(1, BYTES), from, from.equals(A) ? 0 : 1, nowNanos));
     }
 
     private static Effect<TopicMessage> lost(PublisherId publisher, long first, long last) {
@@ -153,7 +154,7 @@ class TopicProtocolTest {
         List<Long> delivered = new ArrayList<>();
         for (Effect<TopicMessage> effect : effects)
             if (effect instanceof Effect.Publish<TopicMessage>(TopicEvent.Delivered message))
-                delivered.add(message.sequence());
+                delivered.add(message.firstSequence());
         return delivered;
     }
 
@@ -164,15 +165,15 @@ class TopicProtocolTest {
     }
 
     private static Payload pushed(PublisherId publisher, long sequence) {
-        return new Payload(publisher.key(), publisher, sequence, 0, 0, false, BYTES, null);
+        return new Payload(publisher.key(), publisher, 0, 0, false, Batches.single(sequence, BYTES));
     }
 
     private static Payload requested(PublisherId publisher, long sequence, int hops, int ageMillis) {
-        return new Payload(publisher.key(), publisher, sequence, hops, ageMillis, true, BYTES, null);
+        return new Payload(publisher.key(), publisher, hops, ageMillis, true, Batches.single(sequence, BYTES));
     }
 
     private static TopicMessage payload(long sequence, int hops) {
-        return new Payload(REMOTE.key(), REMOTE, sequence, hops, 0, false, BYTES, null);
+        return new Payload(REMOTE.key(), REMOTE, hops, 0, false, Batches.single(sequence, BYTES));
     }
 
     private static TopicMessage announce(Urgency urgency, long sequence, int hops) {
@@ -180,7 +181,11 @@ class TopicProtocolTest {
     }
 
     private static TopicMessage ack(long publisher, long low) {
-        return new Ack(List.of(new Acked(publisher, low, List.of())));
+        return ack(publisher, low, Batches.end(low).offset() + WINDOW);
+    }
+
+    private static TopicMessage ack(long publisher, long low, long limit) {
+        return new Ack(List.of(new Acked(publisher, low, List.of(), limit)));
     }
 
     private List<Effect<TopicMessage>> publish(Guarantee guarantee, byte[] bytes, long nowNanos) {
@@ -193,7 +198,7 @@ class TopicProtocolTest {
         TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Available(LOCAL.key(), 1, 0)));
         assertThat(publish(Guarantee.RELIABLE, BYTES, 5))
                 .containsExactly(
-                        new Effect.Complete<>(7, new Published(LOCAL, 1)),
+                        new Effect.Complete<>(7, new Published(LOCAL, Batches.end(1), 0)),
                         delivered(LOCAL, 1, A, 5),
                         send(B, offer),
                         send(C, offer),
@@ -225,22 +230,23 @@ class TopicProtocolTest {
         assertThat(receive(B, payload(2, 0), 2 * MS))
                 .containsExactly(delivered(REMOTE, 2, B, 2 * MS), send(C, payload(2, 1)));
         assertThat(receive(D, payload(2, 4), 2 * MS)).containsExactly(send(D, new Prune(KEY)));
-        assertThat(tick(11 * MS)).containsExactlyInAnyOrder(send(B, ack(KEY, 2)), send(D, ack(KEY, 2)));
+        long initialLimitOfC = Batches.end(1).offset() + (256 << 10); // only the parent's ack covers the subtree
+        assertThat(tick(11 * MS))
+                .containsExactlyInAnyOrder(send(B, ack(KEY, 2, initialLimitOfC)), send(D, ack(KEY, 2)));
     }
 
     @Test
-    void batchedMessagesShareAPacketAndCarryThePublisherIdOnce() {
+    void pushesAreNeverDelayedAndCarryThePublisherIdUntilTheFirstAck() {
         receive(B, payload(1, 0), 0);
         receive(C, new Want(KEY, 1, 1, true), 0);
         receive(D, new Prune(KEY), 0);
         receive(C, ack(KEY, 1), 0);
-        Payload second = new Payload(KEY, null, 2, 1, 0, false, BYTES, null);
+        Payload second = new Payload(KEY, null, 1, 0, false, Batches.single(2, BYTES));
         assertThat(receive(B, payload(2, 0), 5 * MS)).contains(send(C, second));
-        assertThat(receive(B, payload(3, 0), 5 * MS + 1)).noneMatch(Effect.Send.class::isInstance);
-        assertThat(receive(B, payload(4, 0), 5 * MS + 2)).noneMatch(Effect.Send.class::isInstance);
-        assertThat(tick(6 * MS)).hasSize(2).allMatch(Effect.Send.class::isInstance);
+        assertThat(receive(B, payload(3, 0), 5 * MS + 1))
+                .contains(send(C, new Payload(KEY, null, 1, 0, false, Batches.single(3, BYTES))));
         // A node that has evicted the log sends a request, and the response carries the publisher id.
-        assertThat(receive(B, new Payload(7, null, 2, 1, 0, false, BYTES, null), 6 * MS))
+        assertThat(receive(B, new Payload(7, null, 1, 0, false, Batches.single(2, BYTES)), 6 * MS))
                 .containsExactly(send(B, new Want(7, 2, 2, false)));
     }
 
@@ -291,7 +297,7 @@ class TopicProtocolTest {
                 .contains(send(B, new Want(fifo.key(), 1, 49, false)))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
         receive(B, requested(fifo, 49, 0, 0), 1);
-        receive(B, new Gone(fifo, 47, 60_001, 0), 2); // published before this node joined: no loss
+        receive(B, new Gone(fifo, Batches.end(47), 60_001, 0), 2); // published before this node joined: no loss
         assertThat(receive(B, requested(fifo, 48, 0, 0), 3))
                 .noneMatch(effect -> effect.toString().contains("Lost"))
                 .satisfies(effects -> assertThat(sequences(effects)).containsExactly(48L, 49L, 50L));
@@ -301,15 +307,16 @@ class TopicProtocolTest {
     void anExpiredMessageIsReportedAsLostUnlessItIsOlderThanThisNode() {
         receive(B, payload(1, 0), 0);
         receive(B, payload(10, 0), 2 * MINUTE);
-        assertThat(receive(B, new Gone(REMOTE, 9, 61_000, 0), 2 * MINUTE + 1)).contains(lost(REMOTE, 2, 9));
+        assertThat(receive(B, new Gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE + 1))
+                .contains(lost(REMOTE, 2, 9));
         PublisherId earlier = new PublisherId("u", "o", 9, Guarantee.RELIABLE, 60_000);
         receive(B, pushed(earlier, 5), 3 * MINUTE);
-        assertThat(receive(B, new Gone(earlier, 4, 200_000, 0), 3 * MINUTE + 1))
+        assertThat(receive(B, new Gone(earlier, Batches.end(4), 200_000, 0), 3 * MINUTE + 1))
                 .noneMatch(effect -> effect.toString().contains("Lost"));
         PublisherId uncertainAge =
                 new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
         receive(B, pushed(uncertainAge, 5), 3 * MINUTE + 2);
-        assertThat(receive(B, new Gone(uncertainAge, 4, 70_000, 500_000), 3 * MINUTE + 3))
+        assertThat(receive(B, new Gone(uncertainAge, Batches.end(4), 70_000, 500_000), 3 * MINUTE + 3))
                 .contains(lost(uncertainAge, 1, 4));
     }
 
@@ -318,7 +325,7 @@ class TopicProtocolTest {
     void aMessageIsDeliveredAlthoughAMemberWithAWrongClockReportsItGone() {
         receive(B, payload(1, 0), 0);
         receive(B, payload(3, 0), 10_000 * MS);
-        assertThat(receive(C, new Gone(REMOTE, 2, 5_000, 3_600_000), 10_001 * MS))
+        assertThat(receive(C, new Gone(REMOTE, Batches.end(2), 5_000, 3_600_000), 10_001 * MS))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
         assertThat(receive(D, payload(2, 0), 10_002 * MS)).contains(delivered(REMOTE, 2, D, 10_002 * MS));
     }
@@ -326,7 +333,7 @@ class TopicProtocolTest {
     /** The member was suspended for longer than nodes keep a log, or its clock is wrong. */
     @Test
     void aLossReportedByASuspendedMemberIsPublishedOnce() {
-        Gone gone = new Gone(REMOTE, 1, 61_000, 3 * 86_400_000);
+        Gone gone = new Gone(REMOTE, Batches.end(1), 61_000, 3 * 86_400_000);
         for (int i = 0; i < 2; i++) receive(B, gone, 10 * MINUTE);
         assertThat(receive(B, gone, 10 * MINUTE)).contains(lost(REMOTE, 1, 1));
         tick(10 * MINUTE + 2_000 * MS);
@@ -337,10 +344,11 @@ class TopicProtocolTest {
     @Test
     void anUnprovenLossIsAcceptedOnlyIfSeveralPeersAgree() {
         receive(B, payload(1, 0), 0);
-        assertThat(receive(B, new Gone(REMOTE, TopicMessage.MAX_SEQUENCE, 61_000, 0), 2 * MINUTE))
+        assertThat(receive(B, new Gone(REMOTE, Batches.end(TopicMessage.MAX_NUMBER), 61_000, 0), 2 * MINUTE))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
-        receive(C, new Gone(REMOTE, 9, 61_000, 0), 2 * MINUTE);
-        assertThat(receive(D, new Gone(REMOTE, 9, 61_000, 0), 2 * MINUTE)).contains(lost(REMOTE, 2, 9));
+        receive(C, new Gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE);
+        assertThat(receive(D, new Gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE))
+                .contains(lost(REMOTE, 2, 9));
         assertThat(receive(B, payload(10, 0), 2 * MINUTE)).contains(delivered(REMOTE, 10, B, 2 * MINUTE));
     }
 
@@ -348,7 +356,7 @@ class TopicProtocolTest {
     void forgedGoneMessagesDoNotSuppressLaterMessages() {
         receive(B, payload(1, 0), 0);
         for (Address peer : List.of(B, C, D))
-            receive(peer, new Gone(REMOTE, TopicMessage.MAX_SEQUENCE, 61_000, 0), MINUTE);
+            receive(peer, new Gone(REMOTE, Batches.end(TopicMessage.MAX_NUMBER), 61_000, 0), MINUTE);
         assertThat(receive(B, payload(2, 0), MINUTE + 1)).contains(delivered(REMOTE, 2, B, MINUTE + 1));
         assertThat(receive(C, payload(2, 0), MINUTE + 2)).noneMatch(effect -> effect instanceof Effect.Publish);
         assertThat(receive(B, payload(3, 0), MINUTE + 3)).contains(delivered(REMOTE, 3, B, MINUTE + 3));
@@ -363,7 +371,7 @@ class TopicProtocolTest {
                 .contains(send(C, requested(REMOTE, 1, 1, 59_000)));
         tick(MINUTE);
         assertThat(receive(C, new Want(KEY, 1, 1, false), MINUTE))
-                .containsExactly(send(C, new Gone(REMOTE, 1, 60_000, 0)));
+                .containsExactly(send(C, new Gone(REMOTE, Batches.end(1), 60_000, 0)));
         // Another member retained it too long, because its host was suspended.
         for (int i = 2; i < 1_000; i++)
             assertThat(sequences(receive(C, requested(REMOTE, 1, 1, 0), i * MINUTE)))
@@ -380,29 +388,116 @@ class TopicProtocolTest {
     }
 
     @Test
-    void aChildThatNeverAcksGetsAnnouncementsAndBlocksNoDelivery() {
+    void aChildThatNeverAcksGetsOneWindowAndBlocksNoDelivery() {
         receive(B, payload(1, 0), 0);
         receive(C, new Want(KEY, 1, 1, true), 0);
         receive(D, new Prune(KEY), 0);
+        receive(C, ack(KEY, 1), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 2; i <= 600; i++) effects.addAll(receive(B, payload(i, 0), i));
-        effects.addAll(tick(5 * MS)); // flushes the last batch
-        assertThat(effects.stream().filter(effect -> effect.toString().contains("Payload[")))
-                .hasSize(512);
+        assertThat(payloads(effects, false)).hasSize(PeerLink.MAX_UNRELIABLE);
+        assertThat(payloads(effects, true)).hasSize(PeerLink.WINDOW_BATCHES - PeerLink.MAX_UNRELIABLE);
         assertThat(sequences(effects)).hasSize(599);
+        assertThat(payloads(receive(C, ack(KEY, 3), 600), true)).containsExactly(514L, 515L);
+    }
+
+    /** Returns the numbers of the batches sent reliably, or of the others. */
+    private static List<Long> payloads(List<Effect<TopicMessage>> effects, boolean reliably) {
+        List<Long> numbers = new ArrayList<>();
+        for (Effect<TopicMessage> effect : effects)
+            if (effect instanceof Effect.Send<TopicMessage>(Address to, Payload payload, boolean isReliable)
+                    && isReliable == reliably) numbers.add(payload.batch().number());
+        return numbers;
     }
 
     @Test
-    void thePublisherWaitsForTheWindowAndIsRejectedWhenTheQueueIsFull() {
+    void smallBatchesFollowLargeOnesOverTcpOnceThatIsKnownToWork() {
+        publish(Guarantee.FIFO, BYTES, 0);
+        long key = new PublisherId("t", "a", 1, Guarantee.FIFO, 60_000).key();
+        receive(B, new Want(key, 1, 1, true), 0);
+        assertThat(payloads(publish(Guarantee.FIFO, new byte[2_000], 1), true)).containsExactly(2L);
+        assertThat(payloads(publish(Guarantee.FIFO, BYTES, 1), false)).containsExactly(3L);
+        receive(B, ack(key, 2), 2);
+        publish(Guarantee.FIFO, new byte[2_000], 3);
+        assertThat(payloads(publish(Guarantee.FIFO, BYTES, 3), true)).containsExactly(5L);
+        receive(B, ack(key, 5), 4);
+        assertThat(payloads(publish(Guarantee.FIFO, BYTES, 5), false)).containsExactly(6L);
+    }
+
+    @Test
+    void aFlowIsAckedByAmountWithoutWaitingForTheTimer() {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
-        for (int i = 0; i < 50_100; i++) effects.addAll(publish(Guarantee.RELIABLE, BYTES, 0));
+        for (int i = 1; i <= 32; i++) effects.addAll(receive(B, payload(i, 0), 0));
+        assertThat(effects).contains(send(B, ack(KEY, 32)));
+        Batch large = Batch.after(Batches.end(32), Messages.of(new byte[PeerLink.WINDOW_BYTES / 4]), null);
+        assertThat(receive(B, new Payload(KEY, null, 0, 0, false, large), 0))
+                .contains(new Effect.Send<>(B, ack(KEY, 33, large.end().offset() + WINDOW), true));
+    }
+
+    @Test
+    void thePublisherWaitsForTheWindowOfItsLink() {
+        List<Effect<TopicMessage>> effects = new ArrayList<>();
+        for (int i = 0; i < 1_000; i++) effects.addAll(publish(Guarantee.RELIABLE, BYTES, 0));
         assertThat(completions(effects)).isEqualTo(1); // only the first is sent until the tree is built
-        assertThat(effects.stream().filter(effect -> effect instanceof Effect.Reject))
-                .hasSize(99);
-        assertThat(effects.getLast().toString()).contains("the publish queue is full");
         assertThat(completions(receive(B, new Want(LOCAL.key(), 1, 1, true), 1)))
-                .isEqualTo(256);
-        assertThat(completions(receive(B, ack(LOCAL.key(), 3), 2))).isEqualTo(2);
+                .isEqualTo(PeerLink.WINDOW_BATCHES - 1);
+        assertThat(completions(receive(B, ack(LOCAL.key(), 3), 2))).isEqualTo(3);
+    }
+
+    @Test
+    void aClosedWindowIsProbedUntilItOpens() {
+        closeWindowOfB();
+        assertThat(tick(51 * MS)).contains(send(B, new TopicMessage.WindowProbe(LOCAL.key())));
+        assertThat(tick(101 * MS)).contains(send(B, new TopicMessage.WindowProbe(LOCAL.key())));
+        assertThat(completions(receive(B, ack(LOCAL.key(), 2, WINDOW), 102 * MS)))
+                .isEqualTo(1);
+        assertThat(tick(200 * MS)).noneMatch(effect -> effect.toString().contains("WindowProbe"));
+    }
+
+    @Test
+    void aChildThatKeepsItsWindowClosedIsCutOffAfterTwiceTheTimeOfASubscriber() {
+        closeWindowOfB();
+        assertThat(completions(tick(2 * TopicProtocol.CUT_OFF_NANOS - 100 * MS)))
+                .isZero();
+        assertThat(tick(2 * TopicProtocol.CUT_OFF_NANOS))
+                .contains(new Effect.Publish<>(new TopicEvent.CutOff(LOCAL, B)))
+                .satisfies(effects -> assertThat(completions(effects)).isEqualTo(1));
+    }
+
+    /** Uses up the initial window of the child B, which acks everything but has no room. One batch then waits. */
+    private void closeWindowOfB() {
+        publish(Guarantee.RELIABLE, BYTES, 0);
+        receive(B, new Want(LOCAL.key(), 1, 1, true), 0);
+        publish(Guarantee.RELIABLE, new byte[256 << 10], 0);
+        receive(B, ack(LOCAL.key(), 2, 0), 0);
+        assertThat(completions(publish(Guarantee.RELIABLE, BYTES, 0))).isZero();
+    }
+
+    @Test
+    void aLossNamesMessagesRatherThanBatches() {
+        Messages two = new Messages(2, new byte[] {0, 0});
+        List<Batch> batches = new ArrayList<>(List.of(Batch.after(Batches.end(0), two, null)));
+        while (batches.size() < 6) batches.add(Batch.after(batches.getLast().end(), two, null));
+        for (int i : new int[] {0, 3}) receive(B, new Payload(KEY, REMOTE, 0, 0, false, batches.get(i)), 0);
+        Gone gone = new Gone(REMOTE, batches.getLast().end(), 1_000, 0);
+        assertThat(receive(B, gone, 2_000 * MS))
+                .as("the other neighbors are asked at once")
+                .contains(send(C, new Want(KEY, 2, 2, false)), send(D, new Want(KEY, 2, 2, false)));
+        receive(C, gone, 2_000 * MS);
+        assertThat(receive(D, gone, 2_000 * MS)).contains(lost(REMOTE, 3, 6), lost(REMOTE, 9, 12));
+    }
+
+    @Test
+    void aBatchIsNotRequestedElsewhereWhileTheParentWorksOffItsQueue() {
+        receive(B, payload(1, 0), 0);
+        receive(C, announce(Urgency.LAZY, 10, 0), 0);
+        List<Effect<TopicMessage>> effects = new ArrayList<>();
+        for (long millis = 1; millis < 1_300; millis++) {
+            boolean isPushed = millis % 100 == 0 && millis >= 200 && millis <= 900;
+            effects.addAll(isPushed ? receive(B, payload(millis / 100, 0), millis * MS) : tick(millis * MS));
+        }
+        assertThat(effects).noneMatch(effect -> effect.toString().contains("Want"));
+        assertThat(tick(1_300 * MS)).contains(send(C, new Want(KEY, 10, 10, false)));
     }
 
     @Test
@@ -414,8 +509,7 @@ class TopicProtocolTest {
                 .containsExactly(
                         new Effect.Complete<>(
                                 8,
-                                new TopicCommand.Delivery(
-                                        1, 4, List.of(B.toString(), C.toString(), D.toString()), false)),
+                                new TopicCommand.Delivery(4, List.of(B.toString(), C.toString(), D.toString()), false)),
                         new Effect.Broadcast<>(new Inquire(LOCAL.key(), 1)));
         receive(B, new Report(LOCAL.key(), B.toString(), 1, 1, 1), 11 * MS);
         receive(B, new Report(LOCAL.key(), B.toString(), 1, 1, 1), 11 * MS);
@@ -424,8 +518,7 @@ class TopicProtocolTest {
         Member failed = PEERS.getLast();
         receive(failed.address(), new Report(LOCAL.key(), failed.name(), 1, 1, 1), 14 * MS);
         assertThat(countDeliveries(15 * MS))
-                .containsExactly(
-                        new Effect.Complete<>(8, new TopicCommand.Delivery(1, 4, List.of(D.toString()), false)));
+                .containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(4, List.of(D.toString()), false)));
     }
 
     private List<Effect<TopicMessage>> countDeliveries(long nowNanos) {
@@ -439,7 +532,7 @@ class TopicProtocolTest {
         int delivered = 0;
         for (int i = 0; i < 12_000; i++) {
             PublisherId publisher = new PublisherId("t" + i, "o", 1, Guarantee.RELIABLE, 60_000);
-            Payload payload = new Payload(publisher.key(), publisher, 1, 0, 0, false, new byte[1000], null);
+            Payload payload = new Payload(publisher.key(), publisher, 0, 0, false, Batches.single(1, new byte[1000]));
             delivered += sequences(receive(B, payload, 10_000 * MS + i)).size();
         }
         assertThat(delivered).isEqualTo(12_000);
@@ -500,21 +593,20 @@ class TopicProtocolTest {
         publish(Guarantee.BEST_EFFORT, BYTES, 0);
         receive(B, new Want(publisher.key(), 1, 1, true), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();
-        for (int i = 0; i < 400; i++) effects.addAll(publish(Guarantee.BEST_EFFORT, BYTES, 1));
-        assertThat(completions(effects)).isEqualTo(256);
-        assertThat(completions(receive(B, ack(publisher.key(), 9), 2))).isEqualTo(8);
+        for (int i = 0; i < 600; i++) effects.addAll(publish(Guarantee.BEST_EFFORT, BYTES, 1));
+        assertThat(completions(effects)).isEqualTo(PeerLink.WINDOW_BATCHES - 1);
+        assertThat(completions(receive(B, ack(publisher.key(), 9, 0), 2))).isEqualTo(9);
         // Unacked messages eventually leave the window, so a publisher never blocks indefinitely.
         assertThat(tick(401 * MS))
                 .noneMatch(effect -> effect.toString().contains("ACK_NEEDED"))
-                .satisfies(last -> assertThat(completions(last)).isEqualTo(136));
+                .satisfies(last -> assertThat(completions(last)).isEqualTo(80));
     }
 
     @Test
     void aBestEffortAckCarriesTheHighestReceivedSequence() {
         for (int i = 1; i <= 32; i++) if (i != 7) receive(B, bestEffort(i), i);
         assertThat(tick(20 * MS)).noneMatch(effect -> effect.toString().contains("Ack["));
-        receive(B, bestEffort(33), 20 * MS);
-        assertThat(tick(31 * MS)).contains(send(B, ack(BEST_EFFORT.key(), 33)));
+        assertThat(receive(B, bestEffort(33), 20 * MS)).contains(send(B, ack(BEST_EFFORT.key(), 33, 0)));
     }
 
     @Test
@@ -529,7 +621,7 @@ class TopicProtocolTest {
     @Test
     void aLargeMessageIsSentOnceForManyRequestsUnlessItsStreamBreaks() {
         byte[] large = new byte[100_000];
-        receive(B, new Payload(REMOTE.key(), REMOTE, 1, 0, 0, false, large, null), 0);
+        receive(B, new Payload(REMOTE.key(), REMOTE, 0, 0, false, Batches.single(1, large)), 0);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 2_000 * MS))
                 .noneMatch(effect -> effect.toString().contains("Payload"));
@@ -544,7 +636,7 @@ class TopicProtocolTest {
         receive(C, announce(Urgency.LAZY, 2, 0), 0);
         receive(
                 B,
-                new Payload(REMOTE.key(), REMOTE, 2, 0, 0, false, new byte[2_000], null),
+                new Payload(REMOTE.key(), REMOTE, 0, 0, false, Batches.single(2, new byte[2_000])),
                 300 * MS); // a payload over TCP arrives 300 ms after its announcement
         receive(C, announce(Urgency.LAZY, 3, 0), 301 * MS);
         assertThat(tick(900 * MS)).noneMatch(effect -> effect.toString().contains("Want"));

@@ -23,6 +23,7 @@ class SyncPastGapTest {
             cluster.runFor(Duration.ofSeconds(5));
             cluster.simulation().network().partition(Partition.split(3, 3), Partition.Scope.TCP);
             topic.publish(new byte[20_000]);
+            cluster.runFor(Duration.ofMillis(1)); // so that it is a batch of its own
             topic.publish("behind the gap");
             cluster.runFor(Duration.ofMillis(50));
             cluster.crash(2);

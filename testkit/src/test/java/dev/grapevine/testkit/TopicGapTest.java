@@ -46,6 +46,7 @@ class TopicGapTest {
                 int size = message == 'x' ? 20_000 : 1; // too large for UDP
                 (message == 'x' ? stuck : arrived)
                         .add(topic.publish(new byte[size]).join().sequence());
+                cluster.runFor(Duration.ofNanos(100_000)); // so that each is a batch of its own
             }
             cluster.runFor(Duration.ofMillis(50));
             cluster.powerOff(0);

@@ -91,21 +91,22 @@ final class DeliveryChecker implements Observer {
         ProcessRun process = running.get(host.index());
         if (process == null || nodes.isClone(host)) return;
         if (event instanceof TopicEvent.Delivered message) {
-            if (message.sequence() > MAX_SEQUENCE) return;
+            if (message.lastSequence() > MAX_SEQUENCE) return;
             PublisherId publisherId = message.publisher();
             if (message.hops() == 0) {
                 List<Long> times = published.computeIfAbsent(
                                 publisherId, absent -> new Published(process, new ArrayList<>()))
                         .atNanos;
-                while (times.size() < message.sequence()) times.add(atNanos);
+                while (times.size() < message.lastSequence()) times.add(atNanos);
             }
             BitSet received = process.received.computeIfAbsent(publisherId, absent -> new BitSet());
-            if (received.get((int) message.sequence()))
+            if (!received.get((int) message.firstSequence(), (int) message.lastSequence() + 1)
+                    .isEmpty())
                 onViolation.accept(
                         "delivered-once-or-reported",
                         "%s received message %d of %s twice, from %s after %d hops"
-                                .formatted(host, message.sequence(), publisherId, message.from(), message.hops()));
-            received.set((int) message.sequence());
+                                .formatted(host, message.firstSequence(), publisherId, message.from(), message.hops()));
+            received.set((int) message.firstSequence(), (int) message.lastSequence() + 1);
         } else if (event instanceof TopicEvent.Lost(PublisherId publisherId, long first, long last)) {
             if (first > MAX_SEQUENCE) return;
             process.lost

@@ -22,9 +22,11 @@ public final class EventText {
             case NodeEvent.KnownPeersChanged(var peers) -> "persists " + peers.size() + " peer addresses";
             case StateEvent.Persist(var items) -> "persists " + items.size() + " state entries";
             case TopicEvent.Delivered message ->
-                "receives message " + message.sequence() + " of "
+                "receives message " + message.firstSequence()
+                        + (message.messages().count() > 1 ? ".." + message.lastSequence() : "") + " of "
                         + message.publisher().origin() + " on topic "
-                        + message.publisher().topic() + " after " + message.hops() + " hops" + size(message.bytes());
+                        + message.publisher().topic() + " after " + message.hops() + " hops"
+                        + size(message.messages().bytes());
             case RequestReceived request ->
                 "receives request " + request.handler() + " from " + request.sender() + size(request.payload());
             case QueryReceived query ->

@@ -8,6 +8,7 @@ import dev.grapevine.query.QueryReceived;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StorageRecord;
+import dev.grapevine.topic.Messages;
 import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicEvent;
 import java.util.List;
@@ -21,7 +22,7 @@ class EventTextTest {
         assertThat(EventText.of(new StateEvent.Persist(
                         List.of(new StorageRecord(bytes, bytes), new StorageRecord(bytes, null)))))
                 .isEqualTo("persists 2 state entries");
-        assertThat(EventText.of(new TopicEvent.Delivered(source, 7, bytes, Address.loopback(1), 2, 0)))
+        assertThat(EventText.of(new TopicEvent.Delivered(source, 7, Messages.of(bytes), Address.loopback(1), 2, 0)))
                 .isEqualTo("receives message 7 of a on topic news after 2 hops, 3 bytes");
         assertThat(EventText.of(new RequestReceived("a", 1, 1, 1, "price", "", 0, bytes, 0)))
                 .isEqualTo("receives request price from a, 3 bytes");

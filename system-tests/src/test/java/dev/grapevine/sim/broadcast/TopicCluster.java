@@ -432,6 +432,7 @@ public final class TopicCluster {
                     case TopicEvent.Delivered delivered -> delivered(node, delivered);
                     case TopicEvent.Lost(PublisherId publisher, long first, long last) -> lost += last - first + 1;
                     case TopicEvent.Missed missed -> {}
+                    case TopicEvent.CutOff cutOff -> {}
                 }
             }
             case Effect.Broadcast<TopicMessage> unexpected ->
@@ -447,7 +448,7 @@ public final class TopicCluster {
     private void delivered(Node node, TopicEvent.Delivered delivered) {
         node.deliveries
                 .computeIfAbsent(delivered.publisher(), key -> new ArrayList<>())
-                .add(delivered.sequence());
+                .add(delivered.firstSequence());
         List<Long> times = published.computeIfAbsent(delivered.publisher(), key -> new ArrayList<>());
         if (delivered.hops() == 0) {
             times.add(nowNanos);
@@ -456,7 +457,7 @@ public final class TopicCluster {
         metrics.deliveries++;
         metrics.lastHop = Math.max(metrics.lastHop, delivered.hops());
         metrics.hops += delivered.hops();
-        long at = times.get((int) delivered.sequence() - 1);
+        long at = times.get((int) delivered.firstSequence() - 1);
         if (at >= node.startNanos) metrics.latencies.add(nowNanos - at);
     }
 
@@ -464,7 +465,7 @@ public final class TopicCluster {
         int size = message.sizeBytes();
         if (message instanceof TopicMessage.Payload payload) {
             metrics.payloadsSent++;
-            metrics.payloadBytes += payload.bytes().length;
+            metrics.payloadBytes += payload.batch().messages().bytes().length;
         } else {
             metrics.controlSent++;
             metrics.controlBytes += size;

@@ -1,0 +1,76 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.topic.TopicContext.Task;
+import dev.grapevine.topic.TopicMessage.Acked;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Acks received batches: by amount while they flow, and otherwise after a delay that lets them share an ack. */
+final class Acks {
+    // Fractions of the sender's windows, so that it never waits for the timer.
+    private static final int BATCHES_PER_ACK = PeerLink.MAX_UNRELIABLE / 2;
+    private static final int BYTES_PER_ACK = PeerLink.WINDOW_BYTES / 4;
+    private static final int MAX_ENTRIES = 32; // per message, so that it fits a packet
+
+    private final TopicContext context;
+    private final FlowControl flow;
+
+    Acks(TopicContext context, FlowControl flow) {
+        this.context = context;
+        this.flow = flow;
+    }
+
+    /** Notes a batch from a peer. Best-effort ones are acked only by amount, which is enough for backpressure. */
+    void onReceived(PublisherLog log, Address from, Batch batch) {
+        PeerLink link = context.peer(from);
+        link.acksDue.add(log);
+        link.unackedBatches++;
+        link.unackedBytes += batch.inlineBytes();
+        if (link.unackedBatches >= BATCHES_PER_ACK || link.unackedBytes >= BYTES_PER_ACK) flush(link);
+        else if (log.isReliable())
+            context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackDelayNanos());
+    }
+
+    /** Sends the delayed acks. */
+    void flush() {
+        for (PeerLink link : context.peers.values())
+            if (link.acksDue.stream().anyMatch(PublisherLog::isReliable)) flush(link);
+    }
+
+    private void flush(PeerLink link) {
+        List<Acked> entries = new ArrayList<>();
+        for (PublisherLog log : link.acksDue) {
+            List<Long> newest = log.isReliable() ? log.newestOutOfOrder(TopicMessage.MAX_SELECTIVE_ACKS) : List.of();
+            entries.add(acked(log, link.address, log.isReliable() ? log.contiguousUpTo() : log.highest, newest));
+        }
+        // The sender waits seconds for the ack of a batch that went reliably, so that ack must not be lost.
+        boolean isReliable =
+                link.unackedBytes > (long) link.unackedBatches * context.node().maxDatagramBytes();
+        for (int i = 0; i < entries.size(); i += MAX_ENTRIES) {
+            TopicMessage ack = new TopicMessage.Ack(entries.subList(i, Math.min(i + MAX_ENTRIES, entries.size())));
+            context.send(link.address, ack, isReliable);
+        }
+        link.acksDue.clear();
+        link.unackedBatches = 0;
+        link.unackedBytes = 0;
+    }
+
+    /** Acks everything before the first gap, and the batch {@code number}. */
+    void ackNow(PublisherLog log, Address to, long number) {
+        List<Long> selective = number > log.contiguousUpTo() ? List.of(number) : List.of();
+        context.send(to, new TopicMessage.Ack(List.of(acked(log, to, log.contiguousUpTo(), selective))));
+    }
+
+    /** Sends the parent a window update if it needs one. */
+    void updateParent(PublisherLog log) {
+        Address parent = log.parent;
+        if (parent != null && flow.isUpdateDue(log, parent)) ackNow(log, parent, 0);
+    }
+
+    private Acked acked(PublisherLog log, Address to, long low, List<Long> selective) {
+        long limit = flow.limitFor(log, to);
+        if (to.equals(log.parent)) flow.onReported(log, limit);
+        return new Acked(log.key, low, selective, limit);
+    }
+}

@@ -1,0 +1,25 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
+
+/**
+ * A point between two batches of one publisher. The protocol counts batches, applications count messages, and flow
+ * control counts bytes.
+ *
+ * @param number of the batch that ends here; the first is 1
+ * @param sequence of the last message before this point
+ * @param offset the sum of {@link Batch#weight} up to this point
+ */
+public record Position(long number, long sequence, long offset) implements Encodable {
+    /** Largest offset; no publisher reaches it. */
+    static final long MAX_OFFSET = 1L << 60;
+
+    @Override
+    public Position visitFields(Fields f) {
+        long visitedNumber = f.varint(number, 1, TopicMessage.MAX_NUMBER);
+        long visitedSequence = visitedNumber + f.varint(sequence - number, 0, TopicMessage.MAX_NUMBER);
+        long visitedOffset = f.varint(offset, 0, MAX_OFFSET);
+        return f.isReading() ? new Position(visitedNumber, visitedSequence, visitedOffset) : this;
+    }
+}

@@ -1,0 +1,321 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.Subscription;
+import dev.grapevine.Topic;
+import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.RejectedException;
+import dev.grapevine.sim.Latency;
+import dev.grapevine.sim.Link;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Batching and backpressure: publishers go as fast as all can follow, and wait for at most the cut-off time. */
+class TopicFlowTest {
+    private static final Duration CUT_OFF = Duration.ofSeconds(10);
+    private static final long SMALL_HEAP = 64 << 20; // 2 MiB of retention, queues of 4 MiB
+    private static final int KIB = 1_024;
+
+    /** Counts messages and losses, and checks that each publisher's messages arrive in order. */
+    private static final class Subscriber {
+        private final Map<String, Long> latest = new HashMap<>();
+        private Runnable beforeNext = () -> {};
+        private long received;
+        private long lost;
+
+        Subscriber(Grapevine node) {
+            node.topic("t").onLost(loss -> lost += loss.last() - loss.first() + 1);
+            node.topic("t").subscribe(message -> {
+                Runnable action = beforeNext;
+                beforeNext = () -> {};
+                action.run();
+                Long before = latest.put(message.origin(), message.sequence());
+                if (before != null && before >= message.sequence())
+                    throw new AssertionError(message + " after " + before);
+                received++;
+            });
+        }
+    }
+
+    /** Publishes messages one after the other, waiting for each. */
+    private static final class Publisher {
+        private final SimulatedCluster cluster;
+        private final Topic topic;
+        private final byte[] message;
+        private final int total;
+        private int accepted;
+        private Duration longestWait = Duration.ZERO;
+
+        Publisher(SimulatedCluster cluster, int node, int total, int bytes) {
+            this.cluster = cluster;
+            this.topic = cluster.node(node).topic("t").withGuarantee(Guarantee.FIFO);
+            this.message = new byte[bytes];
+            this.total = total;
+            publish();
+        }
+
+        private void publish() {
+            for (; accepted < total; accepted++) {
+                CompletableFuture<?> next = topic.publish(message);
+                if (next.state() == CompletableFuture.State.SUCCESS) continue;
+                Duration since = cluster.now();
+                next.thenRun(() -> {
+                    longestWait =
+                            Collections.max(List.of(longestWait, cluster.now().minus(since)));
+                    accepted++;
+                    publish();
+                });
+                return;
+            }
+        }
+    }
+
+    private static List<Subscriber> subscribe(SimulatedCluster cluster, long heapBytes) {
+        cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(heapBytes));
+        cluster.awaitJoined();
+        return cluster.nodes().stream().map(Subscriber::new).toList();
+    }
+
+    private static void awaitAll(SimulatedCluster cluster, List<Subscriber> subscribers, long total, Duration within) {
+        cluster.runUntil(() -> subscribers.stream().allMatch(one -> one.received + one.lost == total), within);
+        assertThat(subscribers.stream().map(one -> one.lost)).as("lost").containsOnly(0L);
+        assertThat(subscribers.stream().map(one -> one.received)).as("received").containsOnly(total);
+    }
+
+    private static long sum(SimulatedCluster cluster, String metric) {
+        return cluster.up().stream()
+                .mapToLong(node -> node.metrics().get(metric))
+                .sum();
+    }
+
+    @ParameterizedTest(name = "{0} loss")
+    @ValueSource(doubles = {0, 0.01})
+    void noTimerLimitsTheRate(double loss) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            List<Subscriber> subscribers = subscribe(cluster, 1 << 30);
+            cluster.loss(loss);
+            new Publisher(cluster, 0, 200_000, 128);
+            awaitAll(cluster, subscribers, 200_000, Duration.ofSeconds(loss == 0 ? 1 : 30));
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aFlowNeedsNoTcp(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+        cluster.dropTcp(0, 1, 2);
+        new Publisher(cluster, 0, 8_000, KIB);
+        awaitAll(cluster, subscribers, 8_000, Duration.ofSeconds(30));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aMessageNeverWaitsForOthers(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+        cluster.link(Link.LAN.latency(new Latency.Uniform(100_000, 100_001)));
+        Topic topic = cluster.node(0).topic("t");
+        for (long i = 1; i <= 20; i++) {
+            topic.publish("m");
+            cluster.runFor(Duration.ofNanos(101_000));
+            assertThat(subscribers.get(2).received).isEqualTo(i);
+        }
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aPublisherThatWaitsForEachMessageGetsBatches(SimulatedCluster cluster) {
+        List<String> received = new ArrayList<>();
+        cluster.node(1).topic("t").subscribe(message -> received.add(message.sequence() + message.asString()));
+        Topic topic = cluster.node(0).topic("t");
+        topic.publish("a").join();
+        List<CompletableFuture<Topic.Publication>> next =
+                List.of(topic.publish("b"), topic.publish(""), topic.publish("d"));
+
+        assertThat(next).extracting(sent -> sent.resultNow().sequence()).containsExactly(2L, 3L, 4L);
+        assertThat(next.get(1).join().deliveredToAll().join()).isEqualTo(new Topic.Delivery(2, 2));
+        assertThat(received).containsExactly("1a", "2b", "3", "4d");
+    }
+
+    @ParameterizedTest(name = "{0} publishers, {1} messages of {2} bytes")
+    @CsvSource({"1, 10000, 1024", "6, 2000, 1024", "1, 4, 5000000"})
+    void aSubscriberThatStallsForLessThanTheCutOffTimeLosesNothing(int count, int messages, int bytes) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(bytes > KIB ? 3 : 12, 1)) {
+            List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+            Duration stall = CUT_OFF.minusSeconds(1);
+            subscribers.getLast().beforeNext = () -> cluster.runFor(stall);
+            List<Publisher> publishers = IntStream.range(0, count)
+                    .mapToObj(node -> new Publisher(cluster, node, messages, bytes))
+                    .toList();
+
+            cluster.runFor(stall.minusSeconds(1));
+            assertThat(publishers).as("they wait").allMatch(publisher -> publisher.accepted < messages);
+            Topic.Publication unrelated =
+                    cluster.node(0).topic("other").publish(new byte[100_000]).join();
+            unrelated.deliveredToAll(Duration.ofMillis(500)).join();
+
+            awaitAll(cluster, subscribers, (long) count * messages, CUT_OFF);
+        }
+    }
+
+    @ParameterizedTest(name = "on node {0}")
+    @ValueSource(ints = {0, 11})
+    void aSubscriberThatStaysSlowIsCutOffAndLearnsWhatItLost(int node) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(12, 1)) {
+            List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, SMALL_HEAP));
+            Subscriber slow = subscribers.remove(node);
+            slow.beforeNext = () -> cluster.runFor(CUT_OFF.multipliedBy(3));
+            Publisher publisher = new Publisher(cluster, 0, 10_000, KIB);
+
+            awaitAll(cluster, subscribers, 10_000, CUT_OFF.multipliedBy(2));
+            assertThat(publisher.longestWait).isBetween(CUT_OFF.minusMillis(200), CUT_OFF.plusMillis(200));
+            cluster.runFor(CUT_OFF.multipliedBy(3));
+            assertThat(slow.lost).isPositive().isEqualTo(10_000 - slow.received);
+
+            // Once it has caught up, publishers wait for it again.
+            long lost = slow.lost;
+            slow.beforeNext = () -> cluster.runFor(CUT_OFF.dividedBy(2));
+            new Publisher(cluster, 0, 10_000, KIB);
+            awaitAll(cluster, subscribers, 20_000, CUT_OFF);
+            assertThat(slow.lost).isEqualTo(lost);
+        }
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void closingAStalledSubscriptionReleasesThePublisher(SimulatedCluster cluster) {
+        subscribe(cluster, SMALL_HEAP);
+        Subscription stalled = cluster.node(1).topic("t").subscribe(message -> cluster.runFor(Duration.ofHours(1)));
+        Publisher publisher = new Publisher(cluster, 0, 10_000, KIB);
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(publisher.accepted).isLessThan(10_000);
+        stalled.close();
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(publisher.accepted).isEqualTo(10_000);
+    }
+
+    @GrapevineTest(nodes = 12, seeds = 3)
+    void aMemberThatPausesOrARelayThatDiesCostsNoMessage(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, SMALL_HEAP));
+        new Publisher(cluster, 0, 10_000, KIB);
+        cluster.runUntil(() -> subscribers.getFirst().received > 2_000, CUT_OFF);
+        int relay = IntStream.range(1, cluster.size())
+                .boxed()
+                .max(Comparator.comparing(node -> cluster.node(node).metrics().get("topic_payloads_out")))
+                .orElseThrow();
+        cluster.pause(relay);
+        cluster.runFor(Duration.ofSeconds(2));
+        cluster.resume(relay);
+        cluster.runUntil(() -> subscribers.getFirst().received > 6_000, CUT_OFF);
+        cluster.powerOff(relay);
+        subscribers.remove(relay);
+        awaitAll(cluster, subscribers, 10_000, CUT_OFF.multipliedBy(2));
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 2)
+    void aMemberThatStaysSlowIsCutOffAndLearnsWhatItLost(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, 1 << 30));
+        Link far = Link.LAN.latency(new Latency.Uniform(200_000_000, 201_000_000));
+        for (int i = 0; i < 3; i++)
+            cluster.simulation()
+                    .network()
+                    .link(cluster.host(i), cluster.host(3), far)
+                    .link(cluster.host(3), cluster.host(i), far);
+        Subscriber slow = subscribers.removeLast();
+        new Publisher(cluster, 0, 1_500, 64 * KIB);
+
+        awaitAll(cluster, subscribers, 1_500, CUT_OFF.multipliedBy(2));
+        cluster.eventually("all is accounted for", Duration.ofMinutes(2), () -> slow.received + slow.lost == 1_500);
+        assertThat(slow.lost).isPositive();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aMemberThatJoinsDuringAFloodCatchesUpWithIt(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+        Publisher publisher = new Publisher(cluster, 0, 3_000, 64 * KIB);
+        cluster.runUntil(() -> publisher.accepted > 100, CUT_OFF);
+        Subscriber joiner = new Subscriber(cluster.add());
+
+        awaitAll(cluster, subscribers, 3_000, CUT_OFF);
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(joiner.latest).containsEntry("node-0", 3_000L);
+        assertThat(joiner.received).as("more than is retained at the end").isGreaterThan(1_000);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aFullPublishQueueRejectsOnlyItsOwnTopic(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+        Topic topic = cluster.node(0).topic("t").withGuarantee(Guarantee.FIFO);
+        int accepted = 0;
+        while (!topic.publish(new byte[KIB]).isCompletedExceptionally()) accepted++;
+
+        assertThat(accepted).isBetween(3_000, 4_096);
+        assertThatThrownBy(topic.publish(new byte[KIB])::join)
+                .hasCauseInstanceOf(RejectedException.class)
+                .hasMessageContaining("cannot publish to t: the publish queue is full");
+        assertThat(cluster.node(0).topic("other").publish(new byte[KIB]).join().sequence())
+                .isEqualTo(1);
+        awaitAll(cluster, subscribers, accepted, CUT_OFF);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aGracefulLeaveSendsWhatWasPublishedBeforeAndRejectsTheRest(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, 1 << 30);
+        Topic topic = cluster.node(0).topic("t").withGuarantee(Guarantee.FIFO);
+        topic.publish("first").join();
+        for (int i = 1; i < 5_000; i++) topic.publish(new byte[KIB]);
+        CompletableFuture<?> left = cluster.node(0).leave();
+        cluster.runFor(Duration.ofMillis(1));
+
+        assertThatThrownBy(topic.publish("late")::join).hasMessageContaining("leaving");
+        left.join();
+        awaitAll(cluster, subscribers.subList(1, 3), 5_000, Duration.ZERO.plusMillis(1));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aDependentStageMayWaitForALaterMessageOfItsBatch(SimulatedCluster cluster) {
+        Topic topic = cluster.node(0).topic("t");
+        CompletableFuture<?> first = topic.publish("a");
+        CompletableFuture<?> second = topic.publish("b");
+        AtomicBoolean hasWaited = new AtomicBoolean();
+        first.thenRun(() -> hasWaited.set(second.join() != null));
+        cluster.eventually("it goes on", CUT_OFF, hasWaited::get);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void numbersContinueAfterThousandsOfOtherTopics(SimulatedCluster cluster) {
+        Topic topic = cluster.node(0).topic("t");
+        for (long i = 1; i <= 3_000; i++) {
+            assertThat(topic.publish("m").join().sequence()).isEqualTo(i);
+            cluster.node(0).topic("t" + i).publish("m").join();
+        }
+    }
+
+    /** Each member has at most six neighbors, of which one is its parent. */
+    @GrapevineTest(nodes = 200, seeds = 1)
+    void tenPublishersCostOnePayloadPerDeliveryAndNoMemberMoreThanItsFanout(SimulatedCluster cluster) {
+        cluster.awaitJoined();
+        List<Subscriber> subscribers =
+                cluster.nodes().stream().map(Subscriber::new).toList();
+        for (int i = 0; i < 10; i++) new Publisher(cluster, i * 20, 1_000, 128);
+        awaitAll(cluster, subscribers, 10_000, CUT_OFF);
+        cluster.runFor(Duration.ofSeconds(3));
+
+        assertThat(sum(cluster, "topic_payloads_out") / (199 * 10_000.0)).isBetween(1.0, 1.02);
+        for (Grapevine node : cluster.up()) {
+            Map<String, Long> metrics = node.metrics();
+            assertThat(metrics.get("topic_payloads_out"))
+                    .isLessThanOrEqualTo(
+                            6 * metrics.get("topic_messages_published") + 5 * metrics.get("topic_messages_delivered"));
+        }
+    }
+}
