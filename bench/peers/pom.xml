@@ -4,13 +4,16 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-bench-peers</artifactId>
   <name>Grapevine beside other libraries</name>
-  <description>One scenario for several cluster libraries, run with bench/peers/run. Part of the build only with -Ppeers. Not published.</description>
+  <description>The same scenarios for several cluster libraries, run with bench/flow and bench/peers/run. Part of the build only with -Ppeers. Not published.</description>
   <properties>
     <!-- The only place that names the versions of other libraries. -->
     <jgroups.version>5.5.7.Final</jgroups.version>
     <hazelcast.version>5.7.0</hazelcast.version>
+    <infinispan.version>16.0.5</infinispan.version>
+    <aeron.version>1.44.1</aeron.version>
     <scalecube.version>2.7.10</scalecube.version>
     <pekko.version>1.7.0</pekko.version>
+    <xchart.version>4.0.3</xchart.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
@@ -18,8 +21,16 @@
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency><groupId>org.knowm.xchart</groupId><artifactId>xchart</artifactId><version>${xchart.version}</version></dependency>
     <dependency><groupId>org.jgroups</groupId><artifactId>jgroups</artifactId><version>${jgroups.version}</version></dependency>
     <dependency><groupId>com.hazelcast</groupId><artifactId>hazelcast</artifactId><version>${hazelcast.version}</version></dependency>
+    <dependency><groupId>org.infinispan</groupId><artifactId>infinispan-core</artifactId><version>${infinispan.version}</version></dependency>
+    <!-- Without it, javac warns about each annotation of Infinispan's classes. -->
+    <dependency><groupId>org.infinispan</groupId><artifactId>infinispan-component-annotations</artifactId><version>${infinispan.version}</version><scope>provided</scope></dependency>
+    <dependency><groupId>io.aeron</groupId><artifactId>aeron-driver</artifactId><version>${aeron.version}</version></dependency>
     <dependency><groupId>io.scalecube</groupId><artifactId>scalecube-cluster</artifactId><version>${scalecube.version}</version></dependency>
     <dependency><groupId>io.scalecube</groupId><artifactId>scalecube-transport-netty</artifactId><version>${scalecube.version}</version></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-cluster-typed_2.13</artifactId><version>${pekko.version}</version></dependency>

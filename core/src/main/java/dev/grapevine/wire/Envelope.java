@@ -385,8 +385,7 @@ public final class Envelope {
 
     // ---- sending and receiving
 
-    // Initializes the cipher. The JDK allocates an engine per packet, the only allocation on this path
-    // (docs/performance.md).
+    // Initializes the cipher. The JDK allocates an engine per packet, the only allocation on this path.
     private Cipher cipher(int mode, EncryptionKeys.Key key, ByteBuffer packet, int start, long boundTo)
             throws GeneralSecurityException {
         Cipher gcm = cipher;

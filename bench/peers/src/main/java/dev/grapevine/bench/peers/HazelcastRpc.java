@@ -12,6 +12,7 @@ import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 
 /** Hazelcast's executor, with the serialization that its manual recommends for speed. */
@@ -42,7 +43,7 @@ final class HazelcastRpc implements RpcCluster {
 
         @Override
         public void readData(ObjectDataInput in) throws IOException {
-            payload = in.readByteArray();
+            payload = Objects.requireNonNull(in.readByteArray());
         }
     }
 

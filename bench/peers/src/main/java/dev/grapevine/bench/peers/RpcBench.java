@@ -57,12 +57,13 @@ public final class RpcBench {
         Map<String, List<Result>> results = new LinkedHashMap<>();
         for (Map.Entry<String, Callable<RpcCluster>> factory : factories.entrySet()) {
             callers.put(factory.getKey(), factory.getValue().call());
-            results.put(factory.getKey(), new ArrayList<>());
         }
         for (int round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
             for (Map.Entry<String, RpcCluster> caller : callers.entrySet()) {
                 Result now = measure(caller.getValue(), members, threads, round < 0 ? WARM_UP_SECONDS : seconds);
-                if (round >= 0) results.get(caller.getKey()).add(now);
+                if (round >= 0)
+                    results.computeIfAbsent(caller.getKey(), name -> new ArrayList<>())
+                            .add(now);
             }
         }
         callers.values().forEach(RpcCluster::close);

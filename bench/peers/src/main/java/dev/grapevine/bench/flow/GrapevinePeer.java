@@ -1,0 +1,81 @@
+package dev.grapevine.bench.flow;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
+import dev.grapevine.Topic;
+import dev.grapevine.core.Guarantee;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** A FIFO topic and an LWW map, with default settings. */
+final class GrapevinePeer implements Peer {
+    private static final int FIRST_PORT = 17_700;
+
+    private final Grapevine node;
+    private final Topic topic;
+    private final LwwMap map;
+    private final boolean awaitsPublish;
+    private final PendingWrites writes = new PendingWrites();
+    private final AtomicLong suspicions = new AtomicLong();
+
+    GrapevinePeer(Library variant, int index) {
+        Grapevine.Builder builder = Grapevine.builder("m" + index).bind("127.0.0.1:" + (FIRST_PORT + index));
+        if (index > 0) builder.seeds("127.0.0.1:" + FIRST_PORT);
+        if (variant == Library.ENCRYPTED) builder.encryptionKey("a key for this benchmark alone..".getBytes(UTF_8));
+        awaitsPublish = variant == Library.AWAITED;
+        node = builder.start();
+        node.onMember(change -> {
+            switch (change.kind()) {
+                // A listener that lags gets only the last change of a member.
+                case SUSPECTED, REFUTED, FAILED, RETURNED -> suspicions.incrementAndGet();
+                default -> {}
+            }
+        });
+        topic = node.topic("flow").withGuarantee(Guarantee.FIFO);
+        map = node.state().lwwMap("flow");
+    }
+
+    @Override
+    public int members() {
+        return node.liveMembers();
+    }
+
+    @Override
+    public void leave() {
+        node.close();
+    }
+
+    @Override
+    public long suspicions() {
+        return suspicions.get();
+    }
+
+    @Override
+    public void subscribe(Listener listener) {
+        topic.subscribe(message -> listener.arrived(message.bytes(), 0));
+    }
+
+    @Override
+    public void publish(byte[] message) {
+        CompletableFuture<?> published = topic.publish(message);
+        if (awaitsPublish) published.join();
+    }
+
+    @Override
+    public void put(String key, byte[] value) {
+        writes.add(map.put(key, value));
+    }
+
+    @Override
+    public byte @Nullable [] get(String key) {
+        return map.get(key).orElse(null);
+    }
+
+    @Override
+    public int entries() {
+        return node.state().status().size();
+    }
+}
