@@ -1,6 +1,5 @@
 package dev.grapevine;
 
-import dev.grapevine.core.Command;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
@@ -22,7 +21,11 @@ import org.jspecify.annotations.Nullable;
  * The local replica, shared by all of a node's collections. Reads run on the caller's thread; writes are commands to
  * the machine.
  */
-record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners) {
+record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, WriteBatcher writes) {
+    Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners) {
+        this(owner, driver, machine, listeners, new WriteBatcher(driver, machine.settings()));
+    }
+
     /** Returns the store. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
     StateStore store() {
         driver.checkCaller();
@@ -60,8 +63,8 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         }
     }
 
-    CompletableFuture<WriteResult> update(Command command) {
-        return driver.command(command, result -> new WriteResult((dev.grapevine.state.LocalWrite) result, driver));
+    CompletableFuture<WriteResult> update(StateCommand.Update update) {
+        return writes.add(update);
     }
 
     Subscription listen(Predicate<StateKey> keys, Consumer<StateEvent.Changed> listener) {

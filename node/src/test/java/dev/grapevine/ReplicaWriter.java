@@ -52,7 +52,7 @@ final class ReplicaWriter implements AutoCloseable {
         replica = new StateReplica(
                 "a",
                 generation,
-                new StateSettings(100_000_000L, 10_000_000_000L, 1 << 20, 1_000_000, 256 << 20, 1e6),
+                new StateSettings(100_000_000L, 10_000_000_000L, 1 << 20),
                 new SplittableRandom(generation),
                 generation);
         replica.enablePersistence();

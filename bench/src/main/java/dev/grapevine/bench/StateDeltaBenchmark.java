@@ -86,7 +86,7 @@ public class StateDeltaBenchmark {
     private final StateReplica replica = new StateReplica(
             "a",
             1,
-            new StateSettings(200_000_000L, 10_000_000_000L, 1L << 40, 1_000_000, 256 << 20, 1e9),
+            new StateSettings(200_000_000L, 10_000_000_000L, StateSettings.UNLIMITED),
             RandomGeneratorFactory.of("L64X128MixRandom").create(1),
             1);
     private final Member self = new Member("a", 1, 0, Status.ALIVE, PEER, Tags.NONE, 1, 1);
@@ -108,7 +108,8 @@ public class StateDeltaBenchmark {
         }
         long origin = replica.nodeStateOrigin().hash();
         request = new Input.Received<>(
-                PEER, new StateMessage.Request(List.of(new StateMessage.OriginVersion(origin, KEYS - missing, 0))));
+                PEER,
+                new StateMessage.Pull(1, 1 << 20, List.of(new StateMessage.OriginVersion(origin, KEYS - missing, 0))));
     }
 
     /** Handles one request and returns the number of messages sent. */

@@ -226,7 +226,7 @@ final class ProtocolDispatcher {
                 TreeBroadcast.Broadcast.class,
                 body -> TreeBroadcast.Message.decode(body, this::decode),
                 new TreeBroadcast(
-                        protocols.stateBytesPerSecond(),
+                        2 * stateSettings.gossipBytesPerSecond(), // a relay sends several copies
                         settings.keys() == null || settings.transport().encryption() != EncryptionMode.REQUIRE));
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
         staleness = new Runner<>(

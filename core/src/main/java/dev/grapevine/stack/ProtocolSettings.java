@@ -1,11 +1,13 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.state.StateSettings;
+
 /**
  * Settings of the protocols other than membership and rumors.
  *
  * @param bufferBytes the unit of all limits on queued and buffered payloads, {@code >= 4 MiB}; see {@link #forHeap}
  * @param topicBufferBytes memory for retained topic messages, {@code >= 2 MiB}
- * @param stateBytesPerSecond average bandwidth limit of state replication, {@code >= 1024}
+ * @param stateBytesPerSecond average bandwidth limit of state replication, {@code >= 1024}; none by default
  * @param historyNanos TTL of rumors, and how long topic publishers are tracked after their messages expire; a day by
  *     default, and must be the same on all nodes
  * @param persistState whether to publish {@link dev.grapevine.state.StateEvent.Persist} events
@@ -16,8 +18,8 @@ public record ProtocolSettings(
     private static final long MAX_BUFFER_BYTES = 64L << 20;
 
     /** The defaults for a heap of 1 GiB or more. */
-    public static final ProtocolSettings DEFAULT =
-            new ProtocolSettings(MAX_BUFFER_BYTES, MAX_BUFFER_BYTES / 2, 1L << 20, 86_400_000_000_000L, false);
+    public static final ProtocolSettings DEFAULT = new ProtocolSettings(
+            MAX_BUFFER_BYTES, MAX_BUFFER_BYTES / 2, StateSettings.UNLIMITED, 86_400_000_000_000L, false);
 
     public ProtocolSettings {
         if (bufferBytes < MIN_BUFFER_BYTES)

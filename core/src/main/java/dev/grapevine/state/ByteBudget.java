@@ -28,7 +28,7 @@ final class ByteBudget {
         return (long) tokens;
     }
 
-    void spend(int bytes) {
+    void spend(long bytes) {
         tokens -= bytes;
     }
 

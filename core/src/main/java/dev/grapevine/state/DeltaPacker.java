@@ -15,15 +15,14 @@ import java.util.Set;
  */
 final class DeltaPacker {
     /** Beyond this many datagrams, larger messages over TCP are cheaper. */
-    static final int MAX_DATAGRAMS = 8;
+    private static final int MAX_DATAGRAMS = 8;
 
     private static final StateMessage PROTOTYPE = new StateMessage.Delta(List.of(), false);
     private static final int MAX_BACKLOG_COUNT = 1024;
-    private static final int BULK_BYTES = 64 << 10;
     private static final int TRAILER_BYTES = 32; // reserved for the trailers of a segment and a message
 
     private final StateStore store;
-    private final int datagramBytes;
+    private final int messageBytes;
     private final boolean broadcast;
     private final List<Encoded> packed = new ArrayList<>();
     private final Set<StateKey> sent = new HashSet<>(); // keys with several origins are sent once per message
@@ -41,32 +40,38 @@ final class DeltaPacker {
     /**
      * Creates a packer.
      *
-     * @param datagramBytes maximum message size, until there are more than {@link #MAX_DATAGRAMS}
+     * @param messageBytes maximum message size, which only a single update may exceed
      * @param broadcast whether the messages go to all members
      */
-    DeltaPacker(StateStore store, int datagramBytes, boolean broadcast) {
+    DeltaPacker(StateStore store, int messageBytes, boolean broadcast) {
         this.store = store;
-        this.datagramBytes = datagramBytes;
+        this.messageBytes = messageBytes;
         this.broadcast = broadcast;
         begin();
+    }
+
+    /** Packs a backlog and returns whether it fits a few messages. If not, they should not be sent. */
+    boolean packSmall(List<Backlog> backlog) {
+        return pack(backlog, (long) MAX_DATAGRAMS * messageBytes, 0);
     }
 
     /**
      * Packs messages for a peer. The last one says whether there is more.
      *
      * @param budgetBytes maximum total size; at least one update is always packed
+     * @param pullId see {@link StateMessage.Delta#pullId}
      * @return whether everything fit
      */
-    boolean pack(List<Backlog> backlog, long budgetBytes) {
+    boolean pack(List<Backlog> backlog, long budgetBytes, int pullId) {
         List<Backlog> deepestFirst = new ArrayList<>(backlog);
         deepestFirst.sort(Comparator.comparingInt(next -> -next.pending()));
         remainingBytes = budgetBytes;
         for (Backlog next : deepestFirst) {
             if (pack(next)) continue;
-            flush(true);
+            flush(true, pullId);
             return false;
         }
-        flush(false);
+        flush(false, pullId);
         return true;
     }
 
@@ -102,11 +107,11 @@ final class DeltaPacker {
                 end(log, from, version - 1, itemsUpToClock);
                 return false;
             }
-            int maxBytes = (packed.size() < MAX_DATAGRAMS ? datagramBytes : BULK_BYTES) - TRAILER_BYTES;
+            int maxBytes = messageBytes - TRAILER_BYTES;
             if (out.position() > maxBytes && !isEmpty) {
                 out.truncate(start, origins);
                 end(log, from, version - 1, itemsUpToClock);
-                flush(false);
+                flush(false, 0);
                 from = Math.min(log.maxVersion, version - 1);
                 itemsUpToClock = 0;
                 begin(log, from);
@@ -141,9 +146,9 @@ final class DeltaPacker {
         Segment.end(out, to - from, requiredVersion > to ? requiredVersion : 0, log.collected);
     }
 
-    private void flush(boolean more) {
+    private void flush(boolean more, int pullId) {
         out.flag(false);
-        out.flag(more);
+        out.varint(pullId << 1 | (more ? 1 : 0), 0, Integer.MAX_VALUE);
         packed.add(new Encoded(out.toByteArray()));
         out = Fields.growingWriter();
         begin();

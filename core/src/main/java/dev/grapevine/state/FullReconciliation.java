@@ -5,6 +5,7 @@ import dev.grapevine.state.StateMessage.Comparison;
 import dev.grapevine.state.StateMessage.Entries;
 import dev.grapevine.state.StateMessage.Fetch;
 import dev.grapevine.state.StateMessage.Finished;
+import dev.grapevine.state.StateMessage.PullEntries;
 import dev.grapevine.state.reconcile.IdMap;
 import dev.grapevine.state.reconcile.ReconcileMessage;
 import dev.grapevine.state.reconcile.Reconciler;
@@ -39,13 +40,17 @@ final class FullReconciliation {
     private static final int MAX_BACKOFF_SHIFT = 6;
     private static final int MAX_TIMEOUT_SHIFT = 3;
 
-    private static final class InitiatorSession {
+    private final class InitiatorSession {
         final Address peer;
-        final Map<StateKey, Entry> received = new LinkedHashMap<>(); // from the peer; ABSENT where it has none
+        // From the peer, ABSENT where it has none. Keys that were new here are left out: nothing is left to reconcile.
+        final Map<StateKey, Entry> received = new LinkedHashMap<>();
+        final PullWindow window = new PullWindow(replica.settings.intervalNanos());
         final Set<StateKey> localOnly = new LinkedHashSet<>();
         final TreeSet<StateKey> changed =
                 new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
         int exchange;
+        int receivedCount;
+        long pulledNanos;
         long deadlineNanos = Long.MAX_VALUE; // set once the differences are known
 
         @Nullable
@@ -57,7 +62,10 @@ final class FullReconciliation {
     }
 
     private static final class ResponderSession {
-        final long sinceNanos;
+        long heardNanos;
+        long[] ids = {}; // of entries to send, ascending; a million keys would take too much time and memory
+        int nextId; // index of the first one that was not sent
+        int creditBytes; // what the peer is ready to take
         final LinkedHashSet<StateKey> queue = new LinkedHashSet<>();
         final Set<StateKey> changed = new TreeSet<>(); // keys that changed before the first request
         final Set<Long> referenced = new HashSet<>(); // origins that the peer listed
@@ -69,7 +77,11 @@ final class FullReconciliation {
         VersionVector completed; // completed versions at the first request
 
         ResponderSession(long nowNanos) {
-            sinceNanos = nowNanos;
+            heardNanos = nowNanos;
+        }
+
+        boolean hasEntries() {
+            return nextId < ids.length || !queue.isEmpty();
         }
     }
 
@@ -91,32 +103,42 @@ final class FullReconciliation {
         store = replica.store;
         ids = store.ids;
         StateSettings settings = replica.settings;
-        timeoutNanos = 4 * settings.intervalNanos() + (long) (CHUNK_BYTES * 1e9 / settings.bytesPerSecond());
+        timeoutNanos = 4 * settings.intervalNanos() + settings.transferNanos(CHUNK_BYTES);
         reconciler = new Reconciler(ids, timeoutNanos, replica.random);
     }
 
     /** Updates the running sessions after an entry changed. */
-    void onReplaced(StateKey key) {
-        if (initiatorSession != null && !isMerging) initiatorSession.changed.add(key);
-        for (ResponderSession session : responderSessions.values())
+    void onReplaced(StateKey key, Entry before) {
+        if (initiatorSession != null && !isMerging && initiatorSession.changed.size() <= MAX_CHANGED_KEYS)
+            initiatorSession.changed.add(key);
+        for (ResponderSession session : responderSessions.values()) {
             if (session.completed == null && session.changed.size() <= MAX_CHANGED_KEYS) session.changed.add(key);
+            boolean wasUnsent = session.nextId < session.ids.length
+                    && !before.equals(Entry.ABSENT)
+                    && Arrays.binarySearch(session.ids, session.nextId, session.ids.length, before.id(key)) >= 0;
+            if (wasUnsent) session.queue.add(key); // its id no longer leads to it
+        }
     }
 
     // ---- initiator ----
 
     /** Starts a session because updates may be missing, unless the budget is low: deltas have priority. */
     void startIfIdle(Address peer) {
-        if (2 * replica.budget.available(replica.nowNanos) > replica.budget.capacity()) start(peer);
+        if (replica.hasSpareGossipBytes()) start(peer);
     }
 
     /** Starts a session with this peer, unless one is running or the backoff has not elapsed. */
     void start(Address peer) {
         if (initiatorSession != null
                 || replica.nowNanos < notBeforeNanos
-                || replica.budget.available(replica.nowNanos) <= 0) return;
+                || replica.gossipBudget.available(replica.nowNanos) <= 0) return;
         initiatorSession = new InitiatorSession(peer);
 
         perform(reconciler.start(peer, replica.nowNanos));
+    }
+
+    boolean isRunning() {
+        return initiatorSession != null;
     }
 
     boolean isPullingFrom(Address peer) {
@@ -155,6 +177,7 @@ final class FullReconciliation {
 
     private void request(InitiatorSession session, boolean allOthers, long[] requestedIds, List<StateKey> keys) {
         session.changed.clear();
+        session.pulledNanos = replica.nowNanos;
         session.deadlineNanos = fetchDeadlineNanos();
         // The peer may have archived origins that only differing entries reference. Ask for its progress on them.
         VersionVector combined = VersionVector.EMPTY;
@@ -175,10 +198,20 @@ final class FullReconciliation {
         session.deadlineNanos = fetchDeadlineNanos();
         isMerging = true;
         for (KeyedEntry item : entries.items()) {
-            session.received.put(item.key(), item.entry());
-            if (isAccepted(item.key(), item.entry())) store.merge(item.key(), item.entry());
+            boolean isNew = store.getMerged(item.key()).equals(Entry.ABSENT) && !session.localOnly.contains(item.key());
+            boolean isMerged = isAccepted(item.key(), item.entry());
+            if (isMerged) store.merge(item.key(), item.entry());
+            if (isNew && isMerged && store.getMerged(item.key()).equals(item.entry()))
+                session.received.remove(item.key());
+            else session.received.put(item.key(), item.entry());
         }
         isMerging = false;
+        session.receivedCount += entries.items().size();
+        if (entries.awaitsPull()) {
+            session.window.onReply(session.window.bytes(), replica.nowNanos - session.pulledNanos);
+            session.pulledNanos = replica.nowNanos;
+            replica.sendBulk(from, new PullEntries(session.exchange, session.window.bytes()), true);
+        }
         replica.onRemoteUpdate();
     }
 
@@ -196,7 +229,7 @@ final class FullReconciliation {
     void onMessage(Address from, Finished finished) {
         InitiatorSession session = initiatorSession;
         if (session == null || !session.peer.equals(from) || session.exchange != finished.exchange()) return;
-        if (session.received.size() != finished.sentCount()) return; // a batch was lost with its stream
+        if (session.receivedCount != finished.sentCount()) return; // a batch was lost with its stream
         if (session.changed.size() > MAX_CHANGED_KEYS) {
             endSession(true);
             return;
@@ -247,10 +280,6 @@ final class FullReconciliation {
     // ---- responder ----
 
     private void onSessionStarted(Address peer, int exchange) {
-        responderSessions
-                .values()
-                .removeIf(session ->
-                        replica.nowNanos - session.sinceNanos > 8 * timeoutNanos && !session.responsePending);
         SessionKey sessionKey = new SessionKey(peer, exchange);
         ResponderSession before = responderSessions.get(sessionKey);
         // The message may be a duplicate. The peer may use either response, so track changes since the first.
@@ -262,7 +291,9 @@ final class FullReconciliation {
 
     void onMessage(Address from, Fetch fetch) {
         ResponderSession session = responderSessions.get(new SessionKey(from, fetch.exchange()));
-        if (session == null || session.changed.size() > MAX_CHANGED_KEYS) return; // the peer retries later
+        // If too much has changed, the peer retries later. One that asks for all other entries needs no list of
+        // changes.
+        if (session == null || session.changed.size() > MAX_CHANGED_KEYS && !fetch.allOthers()) return;
         // A node initiates one session at a time, so it has abandoned any other that it fetched from.
         responderSessions
                 .entrySet()
@@ -278,16 +309,31 @@ final class FullReconciliation {
             for (OriginLog log : store.logs.allIncludingArchived()) referenced.add(log.origin.hash());
         }
         if (session.completed == null) session.completed = store.logs.vector(referenced, log -> log.complete);
-        session.queue.addAll(session.changed);
+        if (!fetch.allOthers()) session.queue.addAll(session.changed);
         session.changed.clear();
-        session.queue.addAll(keys(fetch.allOthers() ? ids.localOnly(fetch.ids()) : fetch.ids()));
+        session.ids = fetch.allOthers()
+                ? ids.localOnly(fetch.ids())
+                : Arrays.stream(fetch.ids()).sorted().toArray();
+        session.nextId = 0;
         session.queue.addAll(fetch.keys());
         if (fetch.allOthers()) session.missingIds = ids.remoteOnly(fetch.ids());
         session.responsePending = true;
+        session.creditBytes = PullWindow.MIN_BYTES;
+        session.heardNanos = replica.nowNanos;
     }
 
-    /** Sends as much as the budget allows now. Sessions take turns, so that none times out behind another. */
-    private void respond() {
+    void onMessage(Address from, PullEntries pull) {
+        ResponderSession session = responderSessions.get(new SessionKey(from, pull.exchange()));
+        if (session == null) return;
+        session.creditBytes = Math.min(pull.maxBytes(), PullWindow.MAX_BYTES);
+        session.heardNanos = replica.nowNanos;
+    }
+
+    /** Sends as much as the peers and the budget allow now. Sessions take turns, so that none times out behind another. */
+    void respond() {
+        responderSessions
+                .values()
+                .removeIf(session -> replica.nowNanos - session.heardNanos > timeoutNanos << MAX_TIMEOUT_SHIFT + 1);
         for (boolean hasSent = !responderSessions.isEmpty(); hasSent; ) {
             hasSent = false;
             for (SessionKey key : List.copyOf(responderSessions.keySet())) {
@@ -302,14 +348,13 @@ final class FullReconciliation {
     /** Sends a session's next message. Returns false if there is none, or no budget for it. */
     private boolean respondOnce(SessionKey key, ResponderSession session) {
         VersionVector completed = session.completed;
-        if (completed == null || !session.responsePending) return false;
-        boolean isCatchUp = replica.catchUp.isReconciling(key.peer());
-        if (replica.deltas.hasPending(isCatchUp) || replica.budget(isCatchUp).available(replica.nowNanos) <= 0) {
-            replica.scheduleServe(isCatchUp);
+        if (completed == null || !session.responsePending || session.hasEntries() && session.creditBytes <= 0)
             return false;
-        }
-        if (!session.queue.isEmpty()) {
-            replica.send(key.peer(), new Entries(key.exchange(), nextBatch(session)), true, isCatchUp);
+        if (!replica.takeBulkTurn()) return false;
+        if (session.hasEntries()) {
+            List<KeyedEntry> items = nextBatch(session);
+            boolean awaitsPull = session.hasEntries() && session.creditBytes <= 0;
+            replica.sendBulk(key.peer(), new Entries(key.exchange(), items, awaitsPull), true);
             return true;
         }
         session.responsePending = false;
@@ -324,14 +369,19 @@ final class FullReconciliation {
 
     private List<KeyedEntry> nextBatch(ResponderSession session) {
         List<KeyedEntry> items = new ArrayList<>();
-        for (int bytes = 0; bytes < BATCH_BYTES && !session.queue.isEmpty(); ) {
-            StateKey key = session.queue.removeFirst();
+        int bytes = 0;
+        while (bytes < Math.min(BATCH_BYTES, session.creditBytes) && session.hasEntries()) {
+            StateKey key = session.queue.isEmpty()
+                    ? store.keyOfId(session.ids[session.nextId++])
+                    : session.queue.removeFirst();
+            if (key == null) continue;
             Entry entry = store.getMerged(key);
             items.add(new KeyedEntry(key, entry));
             bytes += 40 + key.name().length() + 20 * entry.context().size();
             for (Sibling sibling : entry.siblings())
                 bytes += 20 + Math.min(Value.INLINE_BYTES, sibling.value().size());
         }
+        session.creditBytes -= bytes;
         session.sentCount += items.size();
         return items;
     }
@@ -352,8 +402,7 @@ final class FullReconciliation {
         perform(reconciler.tick(replica.nowNanos));
         InitiatorSession session = initiatorSession;
         // If entries arrived, less will differ next time.
-        if (session != null && replica.nowNanos >= session.deadlineNanos) endSession(session.received.isEmpty());
-        respond();
+        if (session != null && replica.nowNanos >= session.deadlineNanos) endSession(session.receivedCount == 0);
     }
 
     private void perform(List<Effect> effects) {

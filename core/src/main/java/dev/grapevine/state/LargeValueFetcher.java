@@ -11,17 +11,17 @@ import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches and serves the bytes of large values. Deltas have priority in the byte budget; large values get the rest.
+ * Fetches and serves the bytes of large values.
  *
  * <p>When a download stalls, this node asks all live members for the value. If none has it, the value is lost (see
  * {@link LostValues}). The replies carry what those members show instead, so that a newcomer shows the same.
@@ -36,6 +36,8 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
     private final StateReplica replica;
     private final StateStore store;
     private final ContentTransfer transfers;
+    private final ChunkRequests requests;
+    private final Map<ContentId, Address> unstarted = new LinkedHashMap<>(); // too many at once; with a likely holder
     private final Map<ContentId, Missing> missing = new LinkedHashMap<>();
     private final Map<StateKey, Entry> previous = new TreeMap<>(); // what peers show for pending keys
     private final Map<Address, Long> silentSinceNanos = new HashMap<>(); // of peers that were asked; never iterated
@@ -59,8 +61,10 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         this.replica = replica;
         store = replica.store;
         StateSettings settings = replica.settings;
-        long chunkNanos = (long) (ContentId.CHUNK_BYTES * 1e9 / settings.bytesPerSecond());
-        transfers = new ContentTransfer(this, ContentId.MAX_BYTES, 5 * settings.intervalNanos() + 4 * chunkNanos);
+        long chunkNanos = settings.transferNanos(ContentId.CHUNK_BYTES);
+        long timeoutNanos = 5 * settings.intervalNanos() + 4 * chunkNanos;
+        transfers = new ContentTransfer(this, ContentId.MAX_BYTES, timeoutNanos);
+        requests = new ChunkRequests(replica, timeoutNanos);
     }
 
     @Override
@@ -84,8 +88,13 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         return 0; // all peers are equally good
     }
 
+    @Override
+    public boolean isDelivering(Address holder) {
+        return requests.isDelivering(holder);
+    }
+
     long nextDeadlineNanos() {
-        return transfers.nextDeadlineNanos();
+        return Math.min(transfers.nextDeadlineNanos(), requests.nextDeadlineNanos());
     }
 
     // ---- fetching ----
@@ -95,19 +104,35 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         if (!silentSinceNanos.isEmpty()) silentSinceNanos.remove(from);
         for (ContentId id : store.largeValues.pollNewlyMissing()) {
             missing.computeIfAbsent(id, key -> new Missing(replica.nowNanos));
-            transfers.fetch(id, from, replica.nowNanos);
+            unstarted.put(id, from);
             scheduleSearch(1);
+        }
+    }
+
+    private void startDownloads() {
+        for (Iterator<Map.Entry<ContentId, Address>> iterator =
+                        unstarted.entrySet().iterator();
+                iterator.hasNext();
+                iterator.remove()) {
+            Map.Entry<ContentId, Address> next = iterator.next();
+            if (missing.containsKey(next.getKey())
+                    && !transfers.fetch(next.getKey(), next.getValue(), replica.nowNanos)) return;
         }
     }
 
     /** Looks for missing values on members that have joined, restarted or returned. */
     void onArrivals(List<Address> arrivals) {
+        arrivals.forEach(requests::reset);
         if (store.pending.isEmpty()) return;
         Set<Address> unchanged = new HashSet<>(replica.members.livePeers());
         arrivals.forEach(unchanged::remove);
         for (Missing value : missing.values()) value.peersWithout.retainAll(unchanged);
         silentSinceNanos.keySet().retainAll(unchanged);
         scheduleSearch(1);
+    }
+
+    void onSendFailed(Address peer) {
+        requests.reset(peer);
     }
 
     void scheduleSearch(int intervals) {
@@ -132,6 +157,7 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
             if (needed.contains(id)) continue;
             missing.remove(id);
             transfers.cancel(id, replica.nowNanos);
+            requests.cancel(id);
         }
         Address retry = replica.nowNanos >= nextRetryNanos && store.largeValues.hasLost() ? replica.randomPeer() : null;
         if (retry != null) {
@@ -152,6 +178,7 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
 
     /** Returns whether the search goes on. */
     private boolean search(ContentId id, Missing value) {
+        if (unstarted.containsKey(id)) return true;
         if (!value.isUnavailable) {
             Address peer = replica.randomPeer();
             if (peer == null) value.isStalled = true;
@@ -161,8 +188,9 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         boolean hasOpenQuestions = false;
         for (Address peer : replica.members.livePeers()) {
             Long sinceNanos = silentSinceNanos.get(peer);
-            if (value.peersWithout.contains(peer) || sinceNanos != null && hasPassed(SILENT_INTERVALS, sinceNanos))
-                continue;
+            // On a slow link, the reply waits behind chunks.
+            boolean isSilent = sinceNanos != null && hasPassed(SILENT_INTERVALS, sinceNanos) && !isDelivering(peer);
+            if (value.peersWithout.contains(peer) || isSilent) continue;
             hasOpenQuestions = true;
             if (questionsLeft-- <= 0) break;
             silentSinceNanos.putIfAbsent(peer, replica.nowNanos);
@@ -170,7 +198,8 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         }
         if (hasOpenQuestions || value.isUnavailable) return hasOpenQuestions;
         value.isUnavailable = true;
-        transfers.cancel(id, replica.nowNanos);
+        transfers.suspend(id, replica.nowNanos); // a holder on a very slow link may seem to fail again and again
+        requests.cancel(id);
         return true;
     }
 
@@ -246,30 +275,26 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         if (value != null && message instanceof TransferMessage.Absent) value.isStalled = true;
         if (value != null && message instanceof TransferMessage.Chunk)
             missing.put(message.id(), new Missing(replica.nowNanos));
+        if (message instanceof TransferMessage.Chunk chunk) requests.onChunk(from, chunk);
+        if (message instanceof TransferMessage.Absent) requests.onAbsent(from, message.id());
         transfers.onMessage(from, message, replica.nowNanos);
     }
 
-    boolean hasUploads() {
-        return transfers.hasUploads();
-    }
-
-    /** Handles transfer timeouts and uploads chunks within the budget. */
-    void serve() {
+    /** Handles transfer timeouts. */
+    void tick() {
         if (transfers.nextDeadlineNanos() <= replica.nowNanos) transfers.tick(replica.nowNanos);
+        requests.tick();
+        if (!unstarted.isEmpty()) startDownloads();
         perform();
-        serve(false);
-        serve(true);
     }
 
-    private void serve(boolean isCatchUp) {
-        if (!transfers.hasUploads()) return;
-        ByteBudget budget = replica.budget(isCatchUp);
-        BiPredicate<Address, ContentId> selected = (peer, id) -> replica.catchUp.lacksOldValue(peer, id) == isCatchUp;
-        long available = budget.available(replica.nowNanos);
-        if (available > 0 && !replica.deltas.hasPending(isCatchUp))
-            transfers.serve(available, replica.nowNanos, selected);
+    /** Uploads chunks within the budget. */
+    void upload() {
+        if (!transfers.hasUploads() || !replica.takeBulkTurn()) return;
+        transfers.serve(replica.budget.available(replica.nowNanos), replica.nowNanos);
         perform();
-        if (transfers.hasUploads() && budget.available(replica.nowNanos) <= 0) replica.scheduleServe(isCatchUp);
+        if (transfers.hasUploads() && replica.budget.available(replica.nowNanos) <= 0)
+            replica.scheduleServe(replica.budget.availableAtNanos(1));
     }
 
     private void perform() {
@@ -293,8 +318,8 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
     }
 
     private void send(Address to, TransferMessage message) {
-        boolean isChunk = message instanceof TransferMessage.Chunk;
-        boolean needsOrder = isChunk || message instanceof TransferMessage.Hashes; // a chunk without hashes is dropped
-        replica.send(to, new Transfer(message), needsOrder, isChunk && replica.catchUp.lacksOldValue(to, message.id()));
+        if (message instanceof TransferMessage.Request request) requests.add(to, request);
+        else if (message instanceof TransferMessage.Chunk) replica.sendBulk(to, new Transfer(message), true);
+        else replica.send(to, new Transfer(message), true); // a chunk that overtakes its hashes is dropped
     }
 }

@@ -5,4 +5,4 @@ package dev.grapevine.state;
  *
  * @param version 0 for a delete that found nothing to delete
  */
-public record LocalWrite(StateKey key, Origin origin, long version) {}
+public record LocalWrite(StateKey key, Origin origin, long version) implements WriteOutcome {}

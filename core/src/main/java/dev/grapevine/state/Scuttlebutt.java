@@ -3,8 +3,8 @@ package dev.grapevine.state;
 import dev.grapevine.core.Address;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Digests;
+import dev.grapevine.state.StateMessage.Offer;
 import dev.grapevine.state.StateMessage.OriginVersion;
-import dev.grapevine.state.StateMessage.Rate;
 import dev.grapevine.state.StateMessage.Request;
 import dev.grapevine.state.StateMessage.Summary;
 import java.util.ArrayList;
@@ -49,14 +49,12 @@ final class Scuttlebutt {
         List<OriginLog> recent = new ArrayList<>();
         for (OriginLog log : logs.all()) if (log.isActive() && log.changedNanos >= sinceNanos) recent.add(log);
         recent.sort(Comparator.comparingLong(log -> -log.changedNanos));
-        long demand = Math.round(replica.flow.demand() * 1000);
-        long allowed = demand == 0 ? 0 : Math.round(replica.flow.allowedRate() * 1000);
-        replica.send(to, new Summary(hashes(1), replica.contentDigest(), allowed, demand, versions(recent)));
+        replica.send(to, new Summary(hashes(1), replica.contentDigest(), versions(recent)));
     }
 
     /** Sends a peer bucket hashes over all origins. */
-    void compareAll(Address peer) {
-        replica.send(peer, new Summary(hashes(bucketCount()), 0, 0, 0, List.of()));
+    private void compareAll(Address peer) {
+        replica.send(peer, new Summary(hashes(bucketCount()), 0, List.of()));
     }
 
     private int bucketCount() {
@@ -86,12 +84,11 @@ final class Scuttlebutt {
         return versions;
     }
 
-    private static OriginVersion versionOf(OriginLog log) {
+    static OriginVersion versionOf(OriginLog log) {
         return new OriginVersion(log.origin.hash(), log.maxVersion, log.outOfOrderHash());
     }
 
     void onMessage(Address from, Summary summary) {
-        shareRate(from, summary);
         int[] remote = summary.hashes();
         int[] local = hashes(remote.length);
         if (Arrays.equals(local, remote)) {
@@ -110,7 +107,7 @@ final class Scuttlebutt {
                 hashAfterRecent ^= fold(OriginLog.digest(entry.origin(), entry.version(), entry.outOfOrderHash()));
             }
             request(from, summary.recent());
-            offer(from, summary.recent(), 0, List.of());
+            push(from, summary.recent(), 0, List.of());
             // More than the recent changes may differ. Exchange those first, and compare everything only if that does
             // not help.
             if (hashAfterRecent == remote[0] || hashAfterRecent != local[0] && ++unresolvedMismatches < 3) return;
@@ -120,23 +117,17 @@ final class Scuttlebutt {
         else sendDigests(from, local, remote);
     }
 
-    private void shareRate(Address peer, Summary summary) {
-        if (summary.demand() == 0) return;
-        long allowed = summary.allowed();
-        long rate = Math.round(replica.flow.shareWith(allowed / 1000.0, summary.demand() / 1000.0) * 1000);
-        if (Math.abs(rate - allowed) * 100 > allowed) replica.send(peer, new Rate(rate));
-    }
-
     // ---- digests of what differs ----
 
     private void sendDigests(Address to, int[] local, int[] remote) {
         List<Integer> listed = new ArrayList<>();
         for (int i = 0; i < local.length; i++) if (local[i] != remote[i]) listed.add(i);
         // Digests must not starve deltas. When the budget is low, send a small random subset.
-        if (replica.deltas.isBudgetLow()) {
+        long minBytes = Math.min(replica.datagramBytes, (long) replica.gossipBudget.capacity() / 2);
+        if (replica.gossipBudget.available(replica.nowNanos) < minBytes) {
             if (replica.nowNanos < nextDigestNanos) return;
             nextDigestNanos = replica.nowNanos + replica.settings.intervalNanos();
-            long entries = replica.deltas.minSendBytes() / 4 / VERSION_ENTRY_BYTES;
+            long entries = minBytes / 4 / VERSION_ENTRY_BYTES;
             long limit = Math.max(1, entries * local.length / Math.max(1, logs.activeCount()));
             while (listed.size() > limit) listed.remove(replica.random.nextInt(listed.size()));
         }
@@ -149,27 +140,36 @@ final class Scuttlebutt {
 
     /** Sends the versions of some origins, so that the peer can request what it lacks. */
     void sendDigest(Address to, Collection<Long> origins) {
-        List<OriginLog> offered = new ArrayList<>();
+        replica.send(to, new Digests(0, List.of(), versions(logsOf(origins))));
+    }
+
+    /** Invites a peer to pull these origins. */
+    void offer(Address to, Collection<Long> origins, boolean isStream) {
+        replica.send(
+                to,
+                new Offer(logsOf(origins).stream().map(Scuttlebutt::versionOf).toList(), isStream));
+    }
+
+    private List<OriginLog> logsOf(Collection<Long> origins) {
+        List<OriginLog> found = new ArrayList<>();
         for (long origin : origins) {
             OriginLog log = logs.get(origin);
-            if (log != null) offered.add(log);
+            if (log != null) found.add(log);
         }
-        replica.send(to, new Digests(0, List.of(), versions(offered)));
+        return found;
     }
 
     void onMessage(Address from, Digests digests) {
         request(from, digests.versions());
-        // Without buckets the message is only an offer. Replying to it could cause an endless exchange of offers.
-        if (digests.buckets() > 0) offer(from, digests.versions(), digests.buckets(), digests.listed());
+        // Replying to a message without buckets could cause an endless exchange of such messages.
+        if (digests.buckets() > 0) push(from, digests.versions(), digests.buckets(), digests.listed());
     }
 
     void onMessage(Address from, Request request) {
-        Map<Long, Long> requests = new LinkedHashMap<>();
-        for (OriginVersion entry : request.versions()) requests.put(entry.origin(), entry.version());
-        replica.deltas.request(from, requests);
+        replica.deltas.request(from, OriginVersion.byOrigin(request.versions()));
     }
 
-    // ---- requests and offers ----
+    // ---- requests and pushes ----
 
     /** Requests the updates of the origins that the peer is ahead on. */
     private void request(Address from, List<OriginVersion> versions) {
@@ -186,12 +186,18 @@ final class Scuttlebutt {
             if (isSame(entry, log) || replica.refuteIfForged(entry.origin(), entry.version())) continue;
             if (log != null && entry.version() == local && replica.deltas.isStuck(log))
                 replica.reconciliation.startIfIdle(from);
-            if ((entry.version() > local || entry.outOfOrderHash() != 0) && mayRequest(entry.origin()))
+            if (hasNews(entry, log) && mayRequest(entry.origin()))
                 requests.add(new OriginVersion(entry.origin(), local, 0));
         }
         if (!requests.isEmpty()) replica.send(from, new Request(requests));
         // The peer lists archived origins, so it missed collected tombstones during an outage.
         if (!archived.isEmpty()) replica.send(from, new Delta(archived, false));
+    }
+
+    /** Returns whether a peer at this version may have updates that the log lacks. */
+    static boolean hasNews(OriginVersion entry, @Nullable OriginLog log) {
+        return entry.version() > (log == null ? 0 : log.maxVersion)
+                || entry.outOfOrderHash() != 0 && !isSame(entry, log);
     }
 
     private static boolean isSame(OriginVersion entry, @Nullable OriginLog log) {
@@ -201,10 +207,10 @@ final class Scuttlebutt {
     }
 
     /**
-     * Offers the updates that this node is ahead on. An origin that is missing from one of the peer's {@code listed}
+     * Pushes the updates that this node is ahead on. An origin that is missing from one of the peer's {@code listed}
      * buckets is unknown to the peer or retired there.
      */
-    private void offer(Address to, List<OriginVersion> versions, int buckets, List<Integer> listed) {
+    private void push(Address to, List<OriginVersion> versions, int buckets, List<Integer> listed) {
         // A peer in a full reconciliation with this node has just sent what it would be offered.
         if (replica.reconciliation.isPullingFrom(to)) return;
         Map<Long, Long> offers = new LinkedHashMap<>();
@@ -224,12 +230,13 @@ final class Scuttlebutt {
             ended.remove(entry.origin());
         }
         if (!ended.isEmpty()) sendDigest(to, ended);
-        if (!offers.isEmpty()) replica.deltas.offer(to, offers);
+        if (!offers.isEmpty()) replica.deltas.push(to, offers);
     }
 
     // Returns whether to request an origin now. Requests go to one peer at a time, and to the next only after a
     // timeout.
     private boolean mayRequest(long origin) {
+        if (replica.puller.isPulling(origin)) return false;
         Long untilNanos = requestedUntilNanos.get(origin);
         if (untilNanos != null && replica.nowNanos < untilNanos) return false;
         if (requestedUntilNanos.size() > MAX_TRACKED_REQUESTS) requestedUntilNanos.clear();

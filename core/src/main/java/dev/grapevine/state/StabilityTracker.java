@@ -358,7 +358,7 @@ final class StabilityTracker {
                 watch.parent = from;
                 watch.subtree = subtree;
             }
-            if (replica.budget.available(replica.nowNanos) > 0)
+            if (replica.gossipBudget.available(replica.nowNanos) > 0)
                 sendDownTree(watch, subtree); // within the budget, because a forged packet causes one packet per member
             replyIfComplete(watch);
         }

@@ -6,8 +6,22 @@ import org.jspecify.annotations.Nullable;
 
 /** The application's commands to replicated state. */
 public sealed interface StateCommand extends Command {
+    /** A change of one key. Completes with a {@link LocalWrite} once it is applied, which backpressure may delay. */
+    sealed interface Update extends StateCommand {
+        /** Returns whether it changes a shared entry and not node state. */
+        boolean isShared();
+
+        /** Returns about how much memory it takes while it waits, with its key and the caller's future. */
+        default long queuedBytes() {
+            return 400L + (this instanceof Write write && write.value() != null ? write.value().length : 0);
+        }
+    }
+
+    /** Applies updates in order. Completes with {@link WriteOutcome.All} once each is applied or rejected. */
+    record Batch(List<Update> updates) implements StateCommand {}
+
     /**
-     * Writes or deletes a value. Completes with a {@link LocalWrite} once flow control admits it.
+     * Writes or deletes a value.
      *
      * @param key in this node's node state, or a shared entry
      * @param value at most 16 MiB; null to delete
@@ -17,10 +31,20 @@ public sealed interface StateCommand extends Command {
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Write(StateKey key, byte @Nullable [] value, byte @Nullable [] context, boolean timestamped)
-            implements StateCommand {}
+            implements Update {
+        @Override
+        public boolean isShared() {
+            return key.isShared();
+        }
+    }
 
-    /** Adds {@code delta}, which may be negative, to a counter. Completes with a {@link LocalWrite}. */
-    record Increment(String counter, long delta) implements StateCommand {}
+    /** Adds {@code delta}, which may be negative, to a counter. */
+    record Increment(String counter, long delta) implements Update {
+        @Override
+        public boolean isShared() {
+            return true;
+        }
+    }
 
     /**
      * Waits until enough members have a write of this node. Completes with a {@link ReplicationProgress}, or with {@link

@@ -7,7 +7,9 @@ import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The messages of replicated state ({@code docs/protocols/state.md}). */
 public sealed interface StateMessage extends Encodable {
@@ -15,6 +17,7 @@ public sealed interface StateMessage extends Encodable {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Encoded(byte[] bytes) implements StateMessage {
         static Encoded of(StateMessage message) {
+            if (message instanceof Encoded encoded) return encoded;
             Fields out = Fields.growingWriter();
             message.visitFields(out);
             return new Encoded(out.toByteArray());
@@ -35,6 +38,13 @@ public sealed interface StateMessage extends Encodable {
     record OriginVersion(long origin, long version, int outOfOrderHash) {
         private static final OriginVersion PROTOTYPE = new OriginVersion(0, 0, 0);
 
+        /** Returns the versions by origin hash, in the same order. */
+        static Map<Long, Long> byOrigin(List<OriginVersion> versions) {
+            Map<Long, Long> byOrigin = new LinkedHashMap<>();
+            for (OriginVersion entry : versions) byOrigin.put(entry.origin(), entry.version());
+            return byOrigin;
+        }
+
         private OriginVersion visitFields(Fields f) {
             long originHash = f.i64(origin);
             long visited = f.varint(version << 1 | (outOfOrderHash == 0 ? 0 : 1), 0, Origin.MAX_VERSION << 1 | 1);
@@ -48,19 +58,13 @@ public sealed interface StateMessage extends Encodable {
      *
      * @param hashes one, or one per bucket of the origins' leading hash bits
      * @param content a hash of the visible values; 0 while they are changing
-     * @param allowed the sender's write rate limit, in thousandths of an update per second
-     * @param demand the rate that the sender would like, in the same unit
      */
-    record Summary(int[] hashes, int content, long allowed, long demand, List<OriginVersion> recent)
-            implements StateMessage {}
-
-    /** The reply to a {@link Summary} with the receiver's new rate limit. */
-    record Rate(long allowed) implements StateMessage {}
+    record Summary(int[] hashes, int content, List<OriginVersion> recent) implements StateMessage {}
 
     /**
      * The versions that the sender has.
      *
-     * @param buckets how many hashes were compared; 0 if this is only an offer
+     * @param buckets how many hashes were compared; 0 if the receiver only requests what it lacks
      * @param listed the buckets whose origins are all included
      */
     record Digests(int buckets, List<Integer> listed, List<OriginVersion> versions) implements StateMessage {}
@@ -69,15 +73,32 @@ public sealed interface StateMessage extends Encodable {
     record Request(List<OriginVersion> versions) implements StateMessage {}
 
     /**
+     * Invites the receiver to {@link Pull} these origins, since it lacks more than gossip carries.
+     *
+     * @param isStream whether they are being written fast, so that the receiver should offer them to others in turn
+     */
+    record Offer(List<OriginVersion> versions, boolean isStream) implements StateMessage {}
+
+    /**
+     * Requests about {@code maxBytes} of the updates above these versions. The reply is one or more reliable deltas.
+     *
+     * @param id {@code 1..MAX_ID}
+     */
+    record Pull(int id, int maxBytes, List<OriginVersion> versions) implements StateMessage {
+        static final int MAX_ID = 16_383;
+    }
+
+    /**
      * Carries updates.
      *
-     * @param more whether the sender's budget truncated it
+     * @param more whether the sender has more than fit
+     * @param pullId of the {@link Pull} whose reply ends with this message; otherwise 0
      * @param relayedBytes the size of this message if it is a broadcast, which the receiver forwards; otherwise 0
      */
-    record Delta(List<Segment> segments, boolean more, int relayedBytes) implements StateMessage {
+    record Delta(List<Segment> segments, boolean more, int pullId, int relayedBytes) implements StateMessage {
         /** Creates a delta for one member. */
         public Delta(List<Segment> segments, boolean more) {
-            this(segments, more, 0);
+            this(segments, more, 0, 0);
         }
     }
 
@@ -111,8 +132,15 @@ public sealed interface StateMessage extends Encodable {
     record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced)
             implements StateMessage {}
 
-    /** The current state of the requested keys; {@link Entry#ABSENT} if the sender has nothing. */
-    record Entries(int exchange, List<KeyedEntry> items) implements StateMessage {}
+    /**
+     * The current state of the requested keys; {@link Entry#ABSENT} if the sender has nothing.
+     *
+     * @param awaitsPull whether the sender has more, and waits for {@link PullEntries}
+     */
+    record Entries(int exchange, List<KeyedEntry> items, boolean awaitsPull) implements StateMessage {}
+
+    /** Asks for about {@code maxBytes} of further {@link Entries}. */
+    record PullEntries(int exchange, int maxBytes) implements StateMessage {}
 
     /**
      * All requested entries were sent.
@@ -154,30 +182,35 @@ public sealed interface StateMessage extends Encodable {
     /** One prototype per message, in wire type order. */
     final class Examples {
         static final List<StateMessage> ALL = List.of(
-                new Summary(new int[1], 0, 0, 0, List.of()),
-                new Rate(0),
+                new Summary(new int[1], 0, List.of()),
+                new Offer(List.of(), false),
                 new Digests(0, List.of(), List.of()),
                 new Request(List.of()),
                 new Delta(List.of(), false),
                 new Watch(0, 0, List.of(), 0, new byte[0], false, 0),
                 new Comparison(new ReconcileMessage.Want(0, 0, 0)),
                 new Fetch(0, false, new long[0], List.of(), new long[0]),
-                new Entries(0, List.of()),
+                new Entries(0, List.of(), false),
                 new Finished(0, 0, new long[0], VersionVector.EMPTY, VersionVector.EMPTY, VersionVector.EMPTY),
                 new Transfer(new TransferMessage.Absent(ContentId.NONE)),
                 new Locate(ContentId.NONE),
-                new Located(ContentId.NONE, false, List.of()));
+                new Located(ContentId.NONE, false, List.of()),
+                new Pull(1, 0, List.of()),
+                new PullEntries(0, 0));
     }
 
     @Override
     default StateMessage visitFields(Fields f) {
         return switch (f.typeTag(this, Examples.ALL)) {
-            case Summary(int[] hashes, int content, long allowed, long demand, List<OriginVersion> recent) -> {
+            case Summary(int[] hashes, int content, List<OriginVersion> recent) -> {
                 int[] visited = f.ints(hashes, f.varint(hashes.length, 1, MAX_HASHES));
                 f.check(Integer.bitCount(visited.length) == 1);
-                yield new Summary(visited, f.i32(content), rate(allowed, f), rate(demand, f), versions(recent, f));
+                yield new Summary(visited, f.i32(content), versions(recent, f));
             }
-            case Rate(long allowed) -> new Rate(rate(allowed, f));
+            case Offer(List<OriginVersion> versions, boolean isStream) ->
+                new Offer(versions(versions, f), f.flag(isStream));
+            case Pull(int id, int maxBytes, List<OriginVersion> versions) ->
+                new Pull(f.varint(id, 1, Pull.MAX_ID), f.varint(maxBytes, 0, Integer.MAX_VALUE), versions(versions, f));
             case Digests(int buckets, List<Integer> listed, List<OriginVersion> versions) -> {
                 int count = f.varint(buckets, 0, MAX_HASHES);
                 f.check(Integer.bitCount(count) <= 1);
@@ -187,11 +220,12 @@ public sealed interface StateMessage extends Encodable {
                 yield new Digests(count, visited, versions(versions, f));
             }
             case Request(List<OriginVersion> versions) -> new Request(versions(versions, f));
-            case Delta(List<Segment> segments, boolean more, int relayedBytes) -> {
+            case Delta(List<Segment> segments, boolean more, int pullId, int relayedBytes) -> {
                 boolean broadcast = f.flag(relayedBytes > 0);
                 List<Segment> visited =
                         f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
-                yield new Delta(visited, f.flag(more), broadcast ? f.sizeBytes() : 0);
+                int end = f.varint(pullId << 1 | (more ? 1 : 0), 0, Pull.MAX_ID << 1 | 1);
+                yield new Delta(visited, (end & 1) != 0, end >>> 1, broadcast ? f.sizeBytes() : 0);
             }
             case Watch(
                     long id,
@@ -217,7 +251,10 @@ public sealed interface StateMessage extends Encodable {
                         f.ids(ids, Integer.MAX_VALUE),
                         f.list(keys, Integer.MAX_VALUE, 3, StateKey.PROTOTYPE, StateKey::visitFields),
                         f.longs(referenced, Integer.MAX_VALUE));
-            case Entries(int exchange, List<KeyedEntry> items) -> new Entries(f.u8(exchange), entries(items, f));
+            case Entries(int exchange, List<KeyedEntry> items, boolean awaitsPull) ->
+                new Entries(f.u8(exchange), entries(items, f), f.flag(awaitsPull));
+            case PullEntries(int exchange, int maxBytes) ->
+                new PullEntries(f.u8(exchange), f.varint(maxBytes, 0, Integer.MAX_VALUE));
             case Finished(
                     int exchange,
                     int sentCount,
@@ -246,10 +283,6 @@ public sealed interface StateMessage extends Encodable {
             StateKey key = item.key().visitFields(f);
             return new KeyedEntry(key, item.entry().visitFields(f, key));
         });
-    }
-
-    private static long rate(long rate, Fields f) {
-        return f.varint(rate, 0, Origin.MAX_VERSION);
     }
 
     private static List<OriginVersion> versions(List<OriginVersion> versions, Fields f) {

@@ -21,7 +21,9 @@ import dev.grapevine.state.StateMessage.Fetch;
 import dev.grapevine.state.StateMessage.Finished;
 import dev.grapevine.state.StateMessage.Locate;
 import dev.grapevine.state.StateMessage.Located;
-import dev.grapevine.state.StateMessage.Rate;
+import dev.grapevine.state.StateMessage.Offer;
+import dev.grapevine.state.StateMessage.Pull;
+import dev.grapevine.state.StateMessage.PullEntries;
 import dev.grapevine.state.StateMessage.Request;
 import dev.grapevine.state.StateMessage.Summary;
 import dev.grapevine.state.StateMessage.Transfer;
@@ -30,18 +32,21 @@ import dev.grapevine.state.reconcile.ReconcileMessage;
 import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's replica of the cluster state, synchronized by Scuttlebutt reconciliation within a byte budget.
+ * One node's replica of the cluster state, synchronized by Scuttlebutt reconciliation.
  *
- * <p>{@link StateStore} holds the entries and {@link WriteQueue} applies local writes. {@link Scuttlebutt} finds what
- * two nodes lack, {@link DeltaExchange} sends it, and {@link LargeValueFetcher} transfers large values. {@link
+ * <p>{@link StateStore} holds the entries. {@link WriteQueue} applies local writes and {@link WriteSpreader} spreads them.
+ * {@link Scuttlebutt} finds what two nodes lack, {@link DeltaExchange} sends it if it is little, and otherwise {@link
+ * DeltaPuller} pulls it. {@link LargeValueFetcher} transfers large values. {@link
  * FullReconciliation} takes over when versions cannot show what is missing. {@link StabilityTracker} learns which
  * members have an update.
  */
@@ -50,7 +55,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         EXCHANGE,
         HEARTBEAT,
         SERVE,
-        SERVE_CATCH_UP,
         ADMIT,
         GOSSIP,
         WAIT_TIMEOUT,
@@ -70,10 +74,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     final RandomGenerator random;
     final StateStore store;
     final Timers<Timer> timers = new Timers<>();
-    final ByteBudget budget;
-    final ByteBudget catchUpBudget; // what is left after the spending of the other budget
-    final CatchUpTracker catchUp = new CatchUpTracker(this);
-    final FlowControl flow;
+    final ByteBudget budget; // everything is charged to it, but only bulk transfers wait for it
+    final ByteBudget gossipBudget;
+    final DeltaPuller puller = new DeltaPuller(this);
+    final PullResponder pulls = new PullResponder(this);
+    final Followers followers = new Followers(this);
+    final WriteSpreader spreader;
     final HybridClock clock = new HybridClock();
     final Scuttlebutt scuttlebutt;
     final DeltaExchange deltas;
@@ -98,7 +104,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     int datagramBytes;
     private List<Effect<StateMessage>> effects = new ArrayList<>();
     private boolean started;
-    private boolean hasWritten; // whether the current input caused a local write
+    private final Set<Origin> written = new LinkedHashSet<>(); // by the current input
     private long exchangeUntilNanos;
     private long refutedNanos = Long.MIN_VALUE / 2; // when this node last refuted a forged version
     private long refuteBackoffNanos;
@@ -125,8 +131,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         nodeStateOrigin = new Origin(name, generation, false);
         sharedOrigin = new Origin(name, generation, true);
         budget = new ByteBudget(settings.bytesPerSecond(), settings.intervalNanos());
-        catchUpBudget = new ByteBudget(settings.bytesPerSecond(), settings.intervalNanos());
-        flow = new FlowControl(settings.updatesPerSecond(), settings.intervalNanos());
+        gossipBudget = new ByteBudget(settings.gossipBytesPerSecond(), settings.intervalNanos());
+        spreader = new WriteSpreader(this);
         scuttlebutt = new Scuttlebutt(this);
         deltas = new DeltaExchange(this);
         stability = new StabilityTracker(this);
@@ -154,7 +160,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     private void onReplaced(StateKey key, Entry before, Entry after) {
-        reconciliation.onReplaced(key);
+        reconciliation.onReplaced(key, before);
         lwwTombstones.onReplaced(key, after);
         if (persister != null) persister.onReplaced(key, before, after);
     }
@@ -173,7 +179,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         isColdStart = isJoining && context.isColdStart();
         members.onLiveCount(context.liveMembers(), isGracefulLeave(input), nowNanos);
         int first = effects.size();
-        flow.onTimeElapsed(nowNanos, deltas.hasSpareBytes());
         refreshMembers(input, context);
         switch (input) {
             case Input.Received(Address from, StateMessage message) -> {
@@ -184,19 +189,42 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 try {
                     onCommand(id, command);
                 } catch (IllegalArgumentException e) {
-                    effects.add(new Effect.Reject<>(id, String.valueOf(e.getMessage())));
+                    reject(id, String.valueOf(e.getMessage()));
                 }
             }
             case Input.DigestMismatch(Address peer) -> scuttlebutt.begin(peer);
-            default -> {} // updates lost on a failed stream are requested again
+            case Input.SendFailed(Address peer) -> {
+                puller.stop(peer);
+                largeValues.onSendFailed(peer);
+            }
+            default -> {}
         }
+        writes.admit();
         tick();
         if (store.repeatDeletes(sharedOrigin)) onLocalWrite(sharedOrigin);
-        if (hasWritten) continueExchanges(deltas.broadcast());
-        hasWritten = false;
+        if (!written.isEmpty()) spreadWrites();
+        serve();
         changes.publish();
         StateEvent persist = persister == null ? null : persister.pollChanges();
         if (persist != null) effects.add(first, new Effect.Publish<>(persist)); // before any command completes
+    }
+
+    private void spreadWrites() {
+        for (Origin origin : written) {
+            OriginLog log = store.logs.get(origin);
+            if (log == null) continue;
+            log.changedNanos = nowNanos;
+            stability.onLocalWrite(origin);
+        }
+        written.clear();
+        continueExchanges(spreader.spread());
+    }
+
+    /** Continues the bulk transfers. */
+    private void serve() {
+        pulls.serve();
+        reconciliation.respond();
+        largeValues.upload();
     }
 
     private static boolean isGracefulLeave(Input<StateMessage, StateCommand> input) {
@@ -207,8 +235,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void onCommand(long id, StateCommand command) {
         switch (command) {
-            case StateCommand.Write write -> writes.submit(id, write);
-            case StateCommand.Increment increment -> writes.submit(id, increment);
+            case StateCommand.Update update -> writes.submit(id, List.of(update), false);
+            case StateCommand.Batch(List<StateCommand.Update> updates) -> writes.submit(id, updates, true);
             case StateCommand.AwaitReplication(
                     StateKey key,
                     long runId,
@@ -233,13 +261,18 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private void onMessage(Address from, StateMessage message) {
         switch (message) {
             case Summary summary -> scuttlebutt.onMessage(from, summary);
-            case Rate(long allowed) -> flow.setRate(allowed / 1000.0);
+            case Offer offer -> puller.onOffer(from, offer);
+            case Pull pull -> {
+                followers.onPull(from, pull);
+                pulls.onPull(from, pull);
+            }
             case Digests digests -> scuttlebutt.onMessage(from, digests);
             case Request request -> scuttlebutt.onMessage(from, request);
             case Delta delta -> deltas.onDelta(from, delta);
             case Watch watch -> stability.onMessage(from, watch);
             case Comparison(ReconcileMessage compare) -> reconciliation.onMessage(from, compare);
             case Fetch fetch -> reconciliation.onMessage(from, fetch);
+            case PullEntries pull -> reconciliation.onMessage(from, pull);
             case Entries entries -> reconciliation.onMessage(from, entries);
             case Finished finished -> reconciliation.onMessage(from, finished);
             case Transfer(TransferMessage transfer) -> largeValues.onMessage(from, transfer);
@@ -273,7 +306,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     public long nextDeadlineNanos() {
         if (!started) return 0;
         return Math.min(
-                timers.nextDeadlineNanos(),
+                Math.min(timers.nextDeadlineNanos(), puller.nextDeadlineNanos()),
                 Math.min(reconciliation.nextDeadlineNanos(), largeValues.nextDeadlineNanos()));
     }
 
@@ -286,14 +319,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 }
                 case HEARTBEAT -> {
                     store.logs.archiveRetired(nowNanos);
-                    catchUp.expire();
                     reconcileIfStuck();
                     if (!timers.isSet(Timer.EXCHANGE) && digest() != 0) exchange();
                     timers.set(Timer.HEARTBEAT, nowNanos + settings.heartbeatNanos());
                 }
-                case SERVE -> deltas.servePending(false);
-                case SERVE_CATCH_UP -> deltas.servePending(true);
-                case ADMIT -> writes.admit();
                 case GOSSIP -> stability.gossip();
                 case WAIT_TIMEOUT -> stability.expireWaits();
                 case COLLECT -> stability.collectGarbage();
@@ -301,30 +330,25 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 case FOLD -> counters.onAgreed();
                 case SEARCH -> largeValues.search();
                 case EXPIRE_LWW_TOMBSTONES -> lwwTombstones.expire();
-                case EXPIRE -> {}
+                case SERVE, ADMIT, EXPIRE -> {} // every input looks at these
             }
         }
         reconciliation.tick();
-        largeValues.serve();
+        puller.tick();
+        largeValues.tick();
         restartGrace.tick();
     }
 
     private void exchange() {
         Address peer = randomPeer();
-        if (peer == null) return;
-        scuttlebutt.begin(peer);
-        if (!catchUp.isRecent(peer)) return;
-        // A peer that is catching up cannot pass current writes on, so it must not use up their round.
-        List<Address> established = new ArrayList<>(members.livePeers());
-        established.removeIf(catchUp::isRecent);
-        if (!established.isEmpty()) scuttlebutt.begin(established.get(random.nextInt(established.size())));
+        if (peer != null) scuttlebutt.begin(peer);
     }
 
     /**
      * Keeps gossiping for about as many rounds as an update needs to reach all members, plus a margin. After a {@code
      * broadcast} a few repair rounds are enough; the digests in probes catch the rest.
      */
-    private void continueExchanges(boolean broadcast) {
+    void continueExchanges(boolean broadcast) {
         int rounds = broadcast
                 ? REPAIR_ROUNDS
                 : 36 - Integer.numberOfLeadingZeros(members.livePeers().size() + 1);
@@ -356,15 +380,39 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (!timers.isSet(timer)) timers.set(timer, deadlineNanos);
     }
 
-    ByteBudget budget(boolean isCatchUp) {
-        return isCatchUp ? catchUpBudget : budget;
+    /** Makes sure that bulk transfers are looked at again by this time. */
+    void scheduleServe(long atNanos) {
+        long dueNanos = Math.max(nowNanos + 1, atNanos);
+        if (dueNanos < timers.deadlineNanos(Timer.SERVE)) timers.set(Timer.SERVE, dueNanos);
     }
 
-    /** Schedules a send for when a budget has refilled. */
-    void scheduleServe(boolean isCatchUp) {
-        setIfUnset(
-                isCatchUp ? Timer.SERVE_CATCH_UP : Timer.SERVE,
-                Math.max(nowNanos + 1, budget(isCatchUp).availableAtNanos(1)));
+    /** Returns whether more than half of the gossip budget is left. */
+    boolean hasSpareGossipBytes() {
+        return 2 * gossipBudget.available(nowNanos) > gossipBudget.capacity();
+    }
+
+    /** Returns whether the bandwidth limit leaves room for more than pulls. */
+    boolean hasBulkBytes() {
+        return !pulls.awaitsBudget() && budget.available(nowNanos) > 0;
+    }
+
+    /**
+     * Returns whether chunks or a reconciliation's entries may be sent now; under a bandwidth limit they take turns with
+     * pulls. If not, makes sure that they are looked at again.
+     */
+    boolean takeBulkTurn() {
+        if (budget.available(nowNanos) > 0) return pulls.yieldTurn();
+        scheduleServe(budget.availableAtNanos(1));
+        return false;
+    }
+
+    boolean isLocalOrigin(long origin) {
+        return origin == sharedOrigin.hash() || origin == nodeStateOrigin.hash();
+    }
+
+    /** Returns whether this node writes or follows a stream of this origin; see {@link WriteSpreader}. */
+    boolean hasStream(long origin) {
+        return spreader.isStreaming(origin) || puller.isFollowing(origin);
     }
 
     // ---- members ----
@@ -398,10 +446,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private void updateMembers(MemberSnapshot snapshot, Member self) {
         if (self.generation() > nodeStateOrigin.runId()) onNewGeneration(self.generation());
         List<Address> arrivals = members.update(snapshot, self);
-        if (!arrivals.isEmpty()) {
-            largeValues.onArrivals(arrivals);
-            catchUp.onArrivals(arrivals);
-        }
+        if (!arrivals.isEmpty()) largeValues.onArrivals(arrivals);
         scuttlebutt.onMembersChanged();
         for (Origin origin : List.copyOf(store.origins())) {
             if (members.accepts(origin)) continue;
@@ -472,33 +517,35 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         send(to, message, false);
     }
 
-    /** Sends a message; {@code isReliable} if it must not be lost or reordered. */
+    /** Sends a message as gossip; {@code isReliable} if it must not be lost or reordered. */
     void send(Address to, StateMessage message, boolean isReliable) {
-        send(to, message, isReliable, false);
-    }
-
-    /** Sends a message that may be part of the peer's catch-up; see {@link CatchUpTracker}. */
-    void send(Address to, StateMessage message, boolean isReliable, boolean isCatchUp) {
         Encoded encoded = Encoded.of(message);
-        if (isCatchUp) chargeCatchUp(encoded.sizeBytes());
-        else charge(encoded.sizeBytes());
+        chargeGossip(encoded.bytes().length);
         effects.add(new Effect.Send<>(to, encoded, isReliable));
     }
 
-    void charge(int bytes) {
-        budget.spend(bytes);
-        chargeCatchUp(bytes);
+    /** Sends a part of a transfer whose pace the receiver sets. It does not count as gossip. */
+    void sendBulk(Address to, StateMessage message, boolean isReliable) {
+        Encoded encoded = Encoded.of(message);
+        charge(encoded.bytes().length);
+        effects.add(new Effect.Send<>(to, encoded, isReliable));
     }
 
-    private void chargeCatchUp(int bytes) {
-        catchUpBudget.available(nowNanos); // refills it first
-        catchUpBudget.spend(bytes);
+    void chargeGossip(int bytes) {
+        gossipBudget.available(nowNanos); // refills it first
+        gossipBudget.spend(bytes);
+        charge(bytes);
+    }
+
+    private void charge(int bytes) {
+        budget.available(nowNanos);
+        budget.spend(bytes);
         sentBytes += bytes;
     }
 
     /** Sends a small message to all members. */
     void broadcast(Encoded message) {
-        charge(message.sizeBytes());
+        chargeGossip(message.bytes().length);
         effects.add(new Effect.Broadcast<>(message));
     }
 
@@ -510,12 +557,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         effects.add(new Effect.Complete<>(id, result));
     }
 
-    /** Records a local write. */
+    void reject(long id, String reason) {
+        effects.add(new Effect.Reject<>(id, reason));
+    }
+
+    /** Records a local write. All that one input causes are spread together. */
     void onLocalWrite(Origin origin) {
-        OriginLog log = store.logs.get(origin);
-        if (log != null) log.changedNanos = nowNanos;
-        hasWritten = true;
-        stability.onLocalWrite(origin);
+        written.add(origin);
     }
 
     /** Records that remote updates were applied. */
@@ -530,6 +578,11 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     // ---- accessors, valid between inputs ----
+
+    /** Returns the settings. Thread-safe. */
+    public StateSettings settings() {
+        return settings;
+    }
 
     /** Returns this node's store. */
     public StateStore store() {
@@ -566,8 +619,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     /** Node state is not drained, since it is deleted when its node leaves. */
     @Override
     public boolean isWrite(Object command) {
-        return command instanceof StateCommand.Increment
-                || command instanceof StateCommand.Write write && write.key().isShared();
+        return command instanceof StateCommand.Update update && update.isShared()
+                || command instanceof StateCommand.Batch batch
+                        && batch.updates().stream().anyMatch(this::isWrite);
     }
 
     @Override

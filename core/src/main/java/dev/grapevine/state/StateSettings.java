@@ -5,34 +5,32 @@ package dev.grapevine.state;
  *
  * @param intervalNanos between exchanges while updates are spreading, {@code > 0}
  * @param heartbeatNanos between exchanges when idle, {@code >= intervalNanos}
- * @param bytesPerSecond average bandwidth limit, {@code >= 1024}
+ * @param bytesPerSecond average bandwidth limit, {@code >= 1024}; {@link #UNLIMITED} for none
  * @param maxEntries maximum number of keys with a value; further writes are rejected
  * @param maxBytes maximum total size of all values; further writes are rejected
- * @param updatesPerSecond maximum write rate, {@code > 0}; flow control may lower it
  */
 public record StateSettings(
-        long intervalNanos,
-        long heartbeatNanos,
-        long bytesPerSecond,
-        int maxEntries,
-        long maxBytes,
-        double updatesPerSecond) {
+        long intervalNanos, long heartbeatNanos, long bytesPerSecond, int maxEntries, long maxBytes) {
+    /** The {@link #bytesPerSecond} with which only the network and the receivers set the pace. */
+    public static final long UNLIMITED = Long.MAX_VALUE;
+
+    private static final long MAX_GOSSIP_BYTES_PER_SECOND = 1 << 20;
+
     public StateSettings {
         check(intervalNanos > 0, "intervalNanos must be positive: " + intervalNanos);
         check(heartbeatNanos >= intervalNanos, "heartbeatNanos must be at least intervalNanos: " + heartbeatNanos);
         check(bytesPerSecond >= 1024, "bytesPerSecond must be at least 1024: " + bytesPerSecond);
         check(maxEntries > 0, "maxEntries must be positive: " + maxEntries);
         check(maxBytes > 0, "maxBytes must be positive: " + maxBytes);
-        check(updatesPerSecond > 0, "updatesPerSecond must be positive: " + updatesPerSecond);
     }
 
     private static void check(boolean valid, String message) {
         if (!valid) throw new IllegalArgumentException(message);
     }
 
-    /** Creates settings for up to a million keys, 256 MiB and 10,000 updates per second. */
+    /** Creates settings for up to a million keys and 256 MiB. */
     public StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond) {
-        this(intervalNanos, heartbeatNanos, bytesPerSecond, 1_000_000, 256L << 20, 10_000);
+        this(intervalNanos, heartbeatNanos, bytesPerSecond, 1_000_000, 256L << 20);
     }
 
     /**
@@ -42,7 +40,35 @@ public record StateSettings(
     public StateSettings limitedTo(long bufferBytes) {
         long bytes = Math.min(maxBytes, 4 * bufferBytes);
         int entries = (int) Math.min(maxEntries, bytes / 256);
-        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, entries, bytes, updatesPerSecond);
+        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, entries, bytes);
+    }
+
+    /**
+     * Returns the rate of what a node sends without a receiver setting the pace: broadcasts, digests and small deltas. It
+     * leaves half of a bandwidth limit to bulk transfers.
+     */
+    public long gossipBytesPerSecond() {
+        return Math.min(MAX_GOSSIP_BYTES_PER_SECOND, bytesPerSecond / 2);
+    }
+
+    /** Returns how long this many bytes take at the bandwidth limit, but at most at 1 MiB per second; for timeouts. */
+    long transferNanos(long bytes) {
+        return (long) (bytes * 1e9 / Math.min(bytesPerSecond, MAX_GOSSIP_BYTES_PER_SECOND));
+    }
+
+    /** Returns how far a writer may be ahead of its followers: two of their largest pulls, and more with a large heap. */
+    long writeWindowBytes() {
+        return Math.max(2L * PullWindow.MAX_BYTES, maxBytes / 64);
+    }
+
+    /** Returns the memory for writes that wait. */
+    public long writeQueueBytes() {
+        return maxBytes / 4;
+    }
+
+    /** Returns the error message for a write beyond {@link #writeQueueBytes}. */
+    public String writeQueueFullMessage() {
+        return "write queue is full, the limit is " + writeQueueBytes() + " bytes: wait for earlier writes to complete";
     }
 
     /** Returns the interval of tombstone collection. */

@@ -1,129 +1,127 @@
 package dev.grapevine.state;
 
+import dev.grapevine.state.StateCommand.Increment;
+import dev.grapevine.state.StateCommand.Update;
+import dev.grapevine.state.StateCommand.Write;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Queues local writes and applies them at the rate that flow control allows. Queued writes to the same key are
- * coalesced, unless they carry a causal context.
- */
+/** Applies local writes in order. They wait here while {@link Followers} are too far behind. */
 final class WriteQueue {
-    private static final int MAX_QUEUED = 10_000;
+    private static final int MAX_WRITES_PER_INPUT = 2048; // so that probes are answered in between
+    private static final int DELTA_OVERHEAD_BYTES = 24;
+
+    /** A command, and the outcomes of those of its updates that are done. */
+    private record Queued(long id, List<Update> updates, boolean isBatch, List<WriteOutcome> outcomes) {}
 
     private final StateReplica replica;
-    private final LinkedHashMap<Object, QueuedWrite> queue = new LinkedHashMap<>();
+    private final ArrayDeque<Queued> queue = new ArrayDeque<>();
     private long queuedBytes;
-
-    private static final class QueuedWrite {
-        final StateKey key;
-        final List<Long> ids = new ArrayList<>(1);
-        byte @Nullable [] value;
-
-        @Nullable
-        VersionVector context;
-
-        boolean timestamped;
-        boolean isIncrement;
-        long delta; // counter increment
-
-        QueuedWrite(StateKey key) {
-            this.key = key;
-        }
-    }
 
     WriteQueue(StateReplica replica) {
         this.replica = replica;
     }
 
-    void submit(long id, StateCommand.Write write) {
-        check(write.key(), write.value());
-        VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
-        QueuedWrite queued = enqueue(context == null ? write.key() : new Object(), write.key());
-        queued.ids.add(id);
-        queuedBytes += size(write.value()) - size(queued.value);
-        queued.value = write.value();
-        queued.context = context;
-        queued.timestamped = write.timestamped();
-        admit();
+    /** Queues a command; {@code isBatch} if it is a {@link StateCommand.Batch}. */
+    void submit(long id, List<Update> updates, boolean isBatch) {
+        if (queuedBytes >= replica.settings.writeQueueBytes())
+            throw new IllegalArgumentException(replica.settings.writeQueueFullMessage());
+        for (Update update : updates) queuedBytes += update.queuedBytes();
+        queue.add(new Queued(id, updates, isBatch, new ArrayList<>(updates.size())));
     }
 
-    void submit(long id, StateCommand.Increment increment) {
-        StateKey key = CounterState.baseKey(increment.counter(), replica.nodeStateOrigin.node());
-        if (increment.delta() == Long.MIN_VALUE || Math.abs(increment.delta()) > CounterState.MAX_DELTA)
-            throw new IllegalArgumentException(
-                    "counter delta must be at most " + CounterState.MAX_DELTA + " in magnitude: " + increment.delta());
-        QueuedWrite queued = enqueue(key, key);
-        queued.ids.add(id);
-        queued.delta += increment.delta();
-        queued.isIncrement = true;
-        replica.counters.onIncrement(key);
-        admit();
+    boolean hasSharedWrites() {
+        return queue.stream().flatMap(queued -> queued.updates().stream()).anyMatch(Update::isShared);
     }
 
-    private static int size(byte @Nullable [] value) {
-        return value == null ? 0 : value.length;
+    /** Applies as many queued writes as may be applied now. */
+    void admit() {
+        if (queue.isEmpty()) return;
+        long allowed = Math.min(replica.followers.allowedWrites(), MAX_WRITES_PER_INPUT);
+        long retryNanos = allowed > 0 ? 1 : replica.settings.intervalNanos(); // or sooner, with a follower's pull
+        for (Queued first; (first = queue.peek()) != null; complete(queue.remove())) {
+            for (int i = first.outcomes().size(); i < first.updates().size(); i++) {
+                if (allowed-- == 0) {
+                    replica.timers.set(StateReplica.Timer.ADMIT, replica.nowNanos + retryNanos);
+                    return;
+                }
+                queuedBytes -= first.updates().get(i).queuedBytes();
+                first.outcomes().add(apply(first.updates().get(i)));
+            }
+        }
     }
 
-    private QueuedWrite enqueue(Object coalescingKey, StateKey key) {
-        replica.flow.onWrite(replica.nowNanos);
-        if (queue.size() >= MAX_QUEUED && !queue.containsKey(coalescingKey))
-            throw new IllegalArgumentException("write queue is full, the limit is " + MAX_QUEUED
-                    + ": reduce the write rate below " + Math.round(replica.flow.allowedRate()) + " per second");
-        return queue.computeIfAbsent(coalescingKey, absent -> new QueuedWrite(key));
+    private void complete(Queued command) {
+        if (command.isBatch()) replica.complete(command.id(), new WriteOutcome.All(command.outcomes()));
+        else if (command.outcomes().getFirst() instanceof WriteOutcome.Rejected(String reason))
+            replica.reject(command.id(), reason);
+        else replica.complete(command.id(), command.outcomes().getFirst());
     }
 
-    private void check(StateKey key, byte @Nullable [] value) {
-        StateStore store = replica.store;
-        StateSettings settings = replica.settings;
+    private WriteOutcome apply(Update update) {
+        try {
+            return switch (update) {
+                case Write write -> apply(write);
+                case Increment increment -> apply(increment);
+            };
+        } catch (IllegalArgumentException e) {
+            return new WriteOutcome.Rejected(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private LocalWrite apply(Write write) {
+        StateKey key = write.key();
+        byte[] bytes = write.value();
         if (!key.isShared() && !key.owner().equals(replica.nodeStateOrigin.node()))
             throw new IllegalArgumentException("only " + key.owner() + " can change its own node state");
-        if (value == null) return;
+        if (bytes != null) checkLimits(key, bytes);
+        VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
+        Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
+        if (bytes == null && !write.timestamped())
+            return onApplied(key, origin, replica.store.remove(origin, key, context), 0);
+        Value value = bytes == null ? Value.DELETED : Value.of(bytes);
+        long timestamp = write.timestamped() ? replica.clock.next() : 0;
+        return onApplied(key, origin, replica.store.put(origin, key, context, value, timestamp), value.size());
+    }
+
+    private void checkLimits(StateKey key, byte[] value) {
+        StateStore store = replica.store;
+        StateSettings settings = replica.settings;
         Value.checkSize(value);
-        Entry current = store.get(key);
-        if ((current == null || !current.hasValue()) && store.size() >= settings.maxEntries())
-            throw new IllegalArgumentException(
-                    "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
-        long bytes = store.largeValues.bytes() + queuedBytes + value.length;
+        if (store.size() >= settings.maxEntries()) {
+            Entry current = store.get(key);
+            if (current == null || !current.hasValue())
+                throw new IllegalArgumentException(
+                        "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
+        }
+        long bytes = store.largeValues.bytes() + value.length;
         if (bytes > settings.maxBytes())
             throw new IllegalArgumentException("state is too large: a value of " + value.length
                     + " bytes would bring it to " + bytes + " bytes, the limit is " + settings.maxBytes());
     }
 
-    boolean hasSharedWrites() {
-        return queue.values().stream().anyMatch(write -> write.key.isShared());
-    }
-
-    /** Applies queued writes as far as the rate allows. */
-    void admit() {
-        while (!queue.isEmpty()) {
-            if (!replica.flow.tryAcquire(replica.nowNanos)) {
-                replica.timers.set(StateReplica.Timer.ADMIT, replica.flow.nextRetryNanos());
-                return;
-            }
-            QueuedWrite next = queue.pollFirstEntry().getValue();
-            queuedBytes -= size(next.value);
-            apply(next);
-        }
-    }
-
-    private void apply(QueuedWrite write) {
-        Origin origin = write.key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
+    private LocalWrite apply(Increment increment) {
+        if (increment.delta() == Long.MIN_VALUE || Math.abs(increment.delta()) > CounterState.MAX_DELTA)
+            throw new IllegalArgumentException(
+                    "counter delta must be at most " + CounterState.MAX_DELTA + " in magnitude: " + increment.delta());
         StateStore store = replica.store;
+        StateKey baseKey = CounterState.baseKey(increment.counter(), replica.nodeStateOrigin.node());
+        replica.counters.onIncrement(baseKey);
         long generation = replica.nodeStateOrigin.runId();
-        StateKey key = write.isIncrement ? CounterState.keyFor(store, write.key, generation) : write.key;
-        byte[] value = write.isIncrement ? CounterState.add(store.get(key), generation, write.delta) : write.value;
-        long version = value == null && !write.timestamped
-                ? store.remove(origin, key, write.context)
-                : store.put(
-                        origin,
-                        key,
-                        write.context,
-                        value == null ? Value.DELETED : Value.of(value),
-                        write.timestamped ? replica.clock.next() : 0);
-        LocalWrite result = new LocalWrite(key, origin, version);
-        for (long id : write.ids) replica.complete(id, result);
-        if (version > 0) replica.onLocalWrite(origin);
+        StateKey key = CounterState.keyFor(store, baseKey, generation);
+        Value value = Value.of(CounterState.add(store.get(key), generation, increment.delta()));
+        return onApplied(key, replica.sharedOrigin, store.put(replica.sharedOrigin, key, null, value, 0), value.size());
+    }
+
+    private LocalWrite onApplied(StateKey key, Origin origin, long version, int valueBytes) {
+        if (version > 0) {
+            boolean isLarge = valueBytes > Value.INLINE_BYTES;
+            int bytes = DELTA_OVERHEAD_BYTES + key.name().length() + (isLarge ? 0 : valueBytes);
+            replica.followers.onWrite(bytes);
+            replica.spreader.onWrite(bytes, isLarge);
+            replica.onLocalWrite(origin);
+        }
+        return new LocalWrite(key, origin, version);
     }
 }

@@ -47,7 +47,7 @@ public record ContentId(int sizeBytes, long first, long second, long third, long
     }
 
     /** Returns the size of the chunk at {@code index}, bytes. */
-    int chunkBytes(int index) {
+    public int chunkBytes(int index) {
         return Math.min(CHUNK_BYTES, sizeBytes - index * CHUNK_BYTES);
     }
 

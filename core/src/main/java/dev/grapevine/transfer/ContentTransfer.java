@@ -11,7 +11,6 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +49,11 @@ public final class ContentTransfer {
 
         /** Returns the latest RTT to that peer; {@link Long#MAX_VALUE} if unknown. */
         long rttNanos(Address peer);
+
+        /** Returns whether a holder that seems to have timed out is only slow, or busy with other content for this node. */
+        default boolean isDelivering(Address holder) {
+            return false;
+        }
     }
 
     private static final int MAX_WINDOW_CHUNKS = 16; // maximum chunks in flight per download
@@ -76,6 +80,7 @@ public final class ContentTransfer {
     private final LinkedHashMap<Address, Long> penalized = new LinkedHashMap<>();
     private final Timers<ContentId> timers = new Timers<>();
     private final ArrayDeque<Effect> effects = new ArrayDeque<>();
+    private @Nullable Fetch suspended;
     private long runningBytes;
     private long nowNanos;
 
@@ -114,6 +119,10 @@ public final class ContentTransfer {
         if (fetch == null) {
             if (id.sizeBytes() > maxBytes || fetches.size() >= MAX_FETCHES) return false;
             fetch = new Fetch(id);
+            if (suspended != null && suspended.id.equals(id)) {
+                fetch.resume(suspended);
+                suspended = null;
+            }
             fetches.put(id, fetch);
         }
         fetch.add(holder);
@@ -131,6 +140,15 @@ public final class ContentTransfer {
         this.nowNanos = nowNanos;
         Fetch fetch = fetches.remove(id);
         if (fetch != null) end(fetch);
+        if (suspended != null && suspended.id.equals(id)) suspended = null;
+    }
+
+    /** Like {@link #cancel}, but a later {@link #fetch} resumes. Only the chunks of one such download are kept. */
+    public void suspend(ContentId id, long nowNanos) {
+        Fetch fetch = fetches.get(id);
+        if (fetch == null) return;
+        cancel(id, nowNanos);
+        if (!fetch.received.isEmpty()) suspended = fetch;
     }
 
     /** Removes a peer that left or failed. */
@@ -151,6 +169,10 @@ public final class ContentTransfer {
             Fetch fetch = fetches.get(due);
             if (fetch == null) continue;
             Address timedOut = fetch.holder;
+            if (timedOut != null && owner.isDelivering(timedOut)) {
+                timers.set(due, nowNanos + timeoutNanos);
+                continue;
+            }
             if (timedOut == null) {
                 fetch.holders.addAll(fetch.timedOut);
                 fetch.timedOut.clear();
@@ -322,18 +344,12 @@ public final class ContentTransfer {
      * @return the number of bytes sent
      */
     public long serve(long budgetBytes, long nowNanos) {
-        return serve(budgetBytes, nowNanos, (peer, id) -> true);
-    }
-
-    /** Like {@link #serve(long, long)}, for the {@code selected} uploads only. */
-    public long serve(long budgetBytes, long nowNanos, BiPredicate<Address, ContentId> selected) {
         this.nowNanos = nowNanos;
         long sent = 0;
         for (long before = -1; sent > before && sent < budgetBytes; ) {
             before = sent;
             for (UploadKey key : List.copyOf(uploads.keySet())) {
                 if (sent >= budgetBytes) break;
-                if (!selected.test(key.peer(), key.id())) continue;
                 Upload upload = uploads.remove(key);
                 if (upload == null) continue;
                 sent += sendChunk(key, upload);

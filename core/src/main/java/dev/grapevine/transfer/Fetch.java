@@ -33,6 +33,13 @@ final class Fetch {
         this.id = id;
     }
 
+    /** Takes over the chunks of an earlier download of the same content. */
+    void resume(Fetch earlier) {
+        hashes = earlier.hashes;
+        bytes = earlier.bytes;
+        received.or(earlier.received);
+    }
+
     void add(Address peer) {
         if (peer.equals(holder) || holders.contains(peer) || holders.size() >= MAX_HOLDERS) return;
         timedOut.remove(peer);

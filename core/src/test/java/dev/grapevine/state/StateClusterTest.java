@@ -69,8 +69,7 @@ class StateClusterTest {
 
     @Test
     void aWriteBeyondALimitIsRejectedWithTheLimit() {
-        StateCluster cluster =
-                new StateCluster(2, new StateSettings(INTERVAL, 10 * SECOND, 1 << 20, 2, 1000, 10_000), 1);
+        StateCluster cluster = new StateCluster(2, new StateSettings(INTERVAL, 10 * SECOND, 1 << 20, 2, 1000), 1);
         cluster.put(0, cluster.nodeStateKey(0, "a"), new byte[400]);
         cluster.put(0, cluster.nodeStateKey(0, "b"), new byte[700]);
         assertThat(cluster.rejections.getLast()).contains("the limit is 1000");

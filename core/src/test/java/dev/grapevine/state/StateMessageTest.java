@@ -38,9 +38,11 @@ class StateMessageTest {
         ContentId id = Content.of(new byte[5000]).id();
         return List.of(
                 new StateMessage.Summary(
-                        new int[] {-1}, 9, 5, 6, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
-                new StateMessage.Summary(new int[] {1, -2, 3, 4}, 0, 0, 0, List.of()),
-                new StateMessage.Rate(1000),
+                        new int[] {-1}, 9, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
+                new StateMessage.Summary(new int[] {1, -2, 3, 4}, 0, List.of()),
+                new StateMessage.Offer(List.of(new OriginVersion(5, 6, 0)), true),
+                new StateMessage.Pull(300, 1 << 20, List.of(new OriginVersion(5, 6, 0))),
+                new StateMessage.Delta(List.of(), true, 300, 0),
                 new StateMessage.Digests(4, List.of(0, 3), List.of(new OriginVersion(5, 6, 0))),
                 new StateMessage.Digests(0, List.of(), List.of(new OriginVersion(5, 0, 0))),
                 new StateMessage.Request(List.of(new OriginVersion(5, 0, 0))),
@@ -68,7 +70,8 @@ class StateMessageTest {
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
                 new StateMessage.Fetch(
                         7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared), new long[] {-3}),
-                new StateMessage.Entries(200, entries),
+                new StateMessage.Entries(200, entries, true),
+                new StateMessage.PullEntries(200, 1 << 20),
                 new StateMessage.Finished(
                         7,
                         300,

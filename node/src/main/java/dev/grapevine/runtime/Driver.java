@@ -74,6 +74,9 @@ public interface Driver extends AutoCloseable {
      */
     void submit(Supplier<Command> command, Consumer<Object> onDone);
 
+    /** Like {@link #submit}, with the future of {@link #command(Command)} instead of a callback. */
+    CompletableFuture<Object> commandLazily(Supplier<Command> command);
+
     /**
      * Submits a command and ignores its result.
      *

@@ -1,6 +1,5 @@
 package dev.grapevine.runtime;
 
-import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -124,7 +124,8 @@ public final class SocketDriver implements Driver {
     @Override
     public CompletableFuture<Object> command(Command command) {
         CompletableFuture<Object> result = new CompletableFuture<>();
-        if (!submit(() -> runner.command(command, outcome -> complete(result, outcome)))) result.completeExceptionally(rejection());
+        if (!submit(() -> runner.command(command, outcome -> complete(result, outcome))))
+            result.completeExceptionally(rejection());
         return result;
     }
 
@@ -139,6 +140,13 @@ public final class SocketDriver implements Driver {
     @Override
     public void submit(Supplier<Command> command, Consumer<Object> onDone) {
         if (closed.isDone() || !loop.submit(() -> runner.command(command.get(), onDone))) onDone.accept(rejection());
+    }
+
+    @Override
+    public CompletableFuture<Object> commandLazily(Supplier<Command> command) {
+        CompletableFuture<Object> result = new CompletableFuture<>();
+        submit(command, outcome -> complete(result, outcome));
+        return result;
     }
 
     private RejectedExecutionException rejection() {

@@ -113,6 +113,15 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
 
     @Override
     public CompletableFuture<Object> command(Command command) {
+        return futureOf(() -> simulation.command(host, command));
+    }
+
+    @Override
+    public CompletableFuture<Object> commandLazily(Supplier<Command> command) {
+        return futureOf(() -> simulation.commandLazily(host, command));
+    }
+
+    private CompletableFuture<Object> futureOf(Supplier<CommandResult> submission) {
         time.check();
         CompletableFuture<Object> future = new VirtualFuture<>(time);
         if (closed.isDone()) {
@@ -120,7 +129,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
             return future;
         }
         pending.add(future);
-        CommandResult reply = simulation.command(host, command);
+        CommandResult reply = submission.get();
         // Deferred, since dependent stages may send commands while the machine is still handling this one.
         reply.whenDone(
                 () -> time.after(Duration.ZERO, this, "a dependent stage of a future", () -> complete(future, reply)));

@@ -21,7 +21,7 @@ record Plan(
         int zones,
         boolean together,
         boolean disks,
-        int stateBytesPerSecond,
+        long stateBytesPerSecond,
         Set<Feature> features,
         Set<FaultKind> faults,
         NetworkPlan network) {
@@ -44,7 +44,7 @@ record Plan(
                 random.nextBoolean() ? 0 : random.nextInt(2, 4),
                 random.nextInt(3) > 0,
                 random.nextInt(8) == 0,
-                random.nextInt(4) == 0 ? 1 << 20 : 1 << 16,
+                random.nextInt(4) == 0 ? Long.MAX_VALUE : 1 << 16,
                 features,
                 subset(FaultKind.class, random.nextDouble(0.1, 0.5), random),
                 NetworkPlan.draw(members, networkRandom));

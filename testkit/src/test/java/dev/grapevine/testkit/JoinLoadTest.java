@@ -28,7 +28,18 @@ class JoinLoadTest {
         writeDuringJoin(cluster, 100_000, 3);
     }
 
+    /** A fresh large value then takes turns with the transfers. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void underABandwidthLimit(SimulatedCluster cluster) {
+        SlowState.limit(cluster);
+        writeDuringJoin(cluster, 1_000, 3, 3_000);
+    }
+
     private static void writeDuringJoin(SimulatedCluster cluster, int valueBytes, int joiners) {
+        writeDuringJoin(cluster, valueBytes, joiners, 1_500);
+    }
+
+    private static void writeDuringJoin(SimulatedCluster cluster, int valueBytes, int joiners, int largeValueMillis) {
         for (int i = 0; i < STATE_BYTES / valueBytes; i++) {
             byte[] value = new byte[valueBytes];
             cluster.random().nextBytes(value);
@@ -48,7 +59,7 @@ class JoinLoadTest {
             assertThat(cluster.now().minus(start)).as("put %d", i).isLessThan(Duration.ofMillis(10));
             cluster.eventually(
                     "the old members have write " + i,
-                    Duration.ofMillis(value.length > 1024 ? 1_500 : 50),
+                    Duration.ofMillis(value.length > 1024 ? largeValueMillis : 50),
                     () -> cluster.nodes().stream()
                             .limit(3)
                             .allMatch(node -> fresh(node).get(key).isPresent()));

@@ -33,6 +33,7 @@ class LostValueTest {
     }
 
     private WriteResult startToReplace(SimulatedCluster cluster, String previous) {
+        SlowState.limit(cluster);
         reported.clear();
         cluster.node(0).state().onValueLost(reported::add);
         config(cluster.node(0)).put("model", previous).join().replicatedToAll().join();
@@ -105,6 +106,7 @@ class LostValueTest {
 
     @GrapevineTest(nodes = 4, seeds = 2)
     void itBecomesASiblingOfAWriteThatDidNotSeeIt(SimulatedCluster cluster) {
+        SlowState.limit(cluster);
         var map = cluster.node(0).state().multiValueMap("m");
         replicate(map.put("k", "old"));
         cluster.node(3).state().multiValueMap("m").put("k", LARGE).join();

@@ -17,6 +17,7 @@ class ReadinessTest {
     private static final Duration LONG = Duration.ofMinutes(10);
 
     private static void fill(SimulatedCluster cluster) {
+        SlowState.limit(cluster);
         for (int i = 0; i < KEYS; i++) {
             cluster.node(i % cluster.size()).state().lwwMap("m").put("k" + i, new byte[500]);
             if (i % 100 == 99) cluster.runFor(Duration.ofMillis(200));
@@ -67,6 +68,7 @@ class ReadinessTest {
 
     @GrapevineTest(nodes = 2, seeds = 4)
     void aNewcomerThatIsCutOffRightAfterItsJoinIsNotReady(SimulatedCluster cluster) {
+        SlowState.limit(cluster);
         cluster.node(0)
                 .state()
                 .lwwMap("m")
@@ -159,6 +161,7 @@ class ReadinessTest {
 
     @GrapevineTest(nodes = 1, seeds = 2)
     void aNewcomerStopsWaitingForAMemberWhoseProcessHasEnded(SimulatedCluster cluster) {
+        SlowState.limit(cluster);
         cluster.node(0).state().lwwMap("m").put("k", new byte[5_000_000]).join();
         CompletableFuture<Integer> ready = keysWhenReady(cluster.add());
         cluster.runFor(Duration.ofMillis(500));

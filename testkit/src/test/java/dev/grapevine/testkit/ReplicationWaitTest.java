@@ -64,6 +64,7 @@ class ReplicationWaitTest {
 
     @GrapevineTest(nodes = 3, seeds = 2)
     void aSlowMemberIsNamedAndBlocksOnlyTheWaitsThatNeedIt(SimulatedCluster cluster) {
+        SlowState.limit(cluster);
         cluster.node(0)
                 .state()
                 .lwwMap("m")
@@ -95,6 +96,7 @@ class ReplicationWaitTest {
 
     @GrapevineTest(nodes = 2, seeds = 2)
     void convergenceDoesNotCountANewMemberThatLacksOlderWrites(SimulatedCluster cluster) {
+        SlowState.limit(cluster);
         cluster.node(0)
                 .state()
                 .lwwMap("m")

@@ -71,7 +71,7 @@ final class SettingsParser {
 
     static ProtocolSettings protocolSettings(ConfigSection section) {
         ProtocolSettings defaults = ProtocolSettings.DEFAULT;
-        double bytes = section.number("bytes-per-second", defaults.stateBytesPerSecond(), 1024, 1e12);
+        double bytes = section.number("bytes-per-second", defaults.stateBytesPerSecond(), 1024, Long.MAX_VALUE);
         boolean persistent = section.flag("persistent");
         return new ProtocolSettings(
                 ProtocolSettings.DEFAULT.bufferBytes(),

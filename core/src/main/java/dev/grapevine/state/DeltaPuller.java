@@ -1,0 +1,173 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Timers;
+import dev.grapevine.state.StateMessage.Delta;
+import dev.grapevine.state.StateMessage.Offer;
+import dev.grapevine.state.StateMessage.OriginVersion;
+import dev.grapevine.state.StateMessage.Pull;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Pulls the updates that peers offer, reliably and one window at a time. The next pull goes out when the last reply has
+ * been applied, so the receiver sets the pace, and what is written meanwhile forms the next batch. Each origin is pulled
+ * from one peer at a time, so each update arrives once. {@link PullResponder} is the other end.
+ */
+final class DeltaPuller {
+    private static final int MAX_SOURCES = 32;
+    private static final int MAX_ORIGINS = 4096; // per source
+    private static final int TIMEOUT_INTERVALS = 5;
+    private static final int MAX_BACKOFF_SHIFT = 4;
+
+    /** A peer that this node pulls from. Exactly one pull is outstanding. */
+    private final class Source {
+        final LinkedHashMap<Long, Wanted> origins = new LinkedHashMap<>(); // by hash, longest unserved first
+        final PullWindow window = new PullWindow(replica.settings.intervalNanos());
+        int pullId;
+        long sentNanos;
+        long lastReplyNanos; // how long the last reply took
+    }
+
+    private static final class Wanted {
+        long askedVersion = -1; // in the outstanding pull; -1 if the origin was added since
+        long advancedNanos;
+        boolean isStream;
+        boolean wasPassedOn;
+    }
+
+    private final StateReplica replica;
+    private final Map<Address, Source> sources = new LinkedHashMap<>();
+    private final Map<Long, Wanted> pulled = new HashMap<>(); // the origins of all sources; never iterated
+    private final Timers<Address> timeouts = new Timers<>();
+    private int lastPullId;
+    private int backoffShift;
+
+    DeltaPuller(StateReplica replica) {
+        this.replica = replica;
+    }
+
+    boolean isPulling(long origin) {
+        return pulled.containsKey(origin);
+    }
+
+    /** Returns whether this node pulls the origin as a stream. */
+    boolean isFollowing(long origin) {
+        Wanted wanted = pulled.get(origin);
+        return wanted != null && wanted.isStream;
+    }
+
+    void onOffer(Address from, Offer offer) {
+        if (replica.reconciliation.isRunning()) return; // it brings the same entries
+        boolean isNew = !sources.containsKey(from);
+        if (isNew && sources.size() >= MAX_SOURCES) return;
+        Source source = sources.getOrDefault(from, new Source());
+        for (OriginVersion offered : offer.versions()) {
+            if (!isWanted(offered, offer.isStream()) || source.origins.size() >= MAX_ORIGINS) continue;
+            Wanted wanted = new Wanted();
+            wanted.advancedNanos = replica.nowNanos;
+            wanted.isStream = offer.isStream();
+            source.origins.put(offered.origin(), wanted);
+            pulled.put(offered.origin(), wanted);
+        }
+        if (!isNew || source.origins.isEmpty()) return;
+        sources.put(from, source);
+        pull(from, source);
+    }
+
+    private boolean isWanted(OriginVersion offered, boolean isStream) {
+        long origin = offered.origin();
+        if (replica.isLocalOrigin(origin)) {
+            replica.refuteIfForged(origin, offered.version());
+            return false;
+        }
+        if (isPulling(origin) || replica.scuttlebutt.isIgnored(origin)) return false;
+        return isStream || Scuttlebutt.hasNews(offered, replica.store.logs.get(origin));
+    }
+
+    private long versionOf(long origin) {
+        OriginLog log = replica.store.logs.get(origin);
+        return log == null ? 0 : log.maxVersion;
+    }
+
+    private void pull(Address peer, Source source) {
+        List<OriginVersion> versions = new ArrayList<>(source.origins.size());
+        source.origins.forEach((origin, wanted) -> {
+            wanted.askedVersion = versionOf(origin);
+            versions.add(new OriginVersion(origin, wanted.askedVersion, 0));
+        });
+        lastPullId = lastPullId % Pull.MAX_ID + 1;
+        source.pullId = lastPullId;
+        source.sentNanos = replica.nowNanos;
+        restartTimeout(peer, source);
+        replica.sendBulk(peer, new Pull(source.pullId, source.window.bytes(), versions), true);
+    }
+
+    private void restartTimeout(Address peer, Source source) {
+        long timeoutNanos = TIMEOUT_INTERVALS * replica.settings.intervalNanos() << backoffShift;
+        timeouts.set(peer, replica.nowNanos + timeoutNanos + 2 * source.lastReplyNanos);
+    }
+
+    /** Continues after a delta has been applied, if it ends the reply to the outstanding pull. */
+    void onDelta(Address from, Delta delta) {
+        Source source = sources.get(from);
+        if (source == null) return;
+        restartTimeout(from, source);
+        if (delta.pullId() != source.pullId) return;
+        backoffShift = 0;
+        source.lastReplyNanos = replica.nowNanos - source.sentNanos;
+        if (delta.more()) source.window.onReply(source.window.bytes(), source.lastReplyNanos);
+        boolean hasAdvanced = noteProgress(from, source);
+        source.origins.entrySet().removeIf(item -> {
+            Wanted wanted = item.getValue();
+            boolean mayHaveMore = delta.more()
+                    || wanted.isStream && replica.nowNanos - wanted.advancedNanos < replica.settings.intervalNanos();
+            boolean stays = (wanted.askedVersion < 0 || hasAdvanced && mayHaveMore)
+                    && !replica.scuttlebutt.isIgnored(item.getKey());
+            if (!stays) pulled.remove(item.getKey());
+            return !stays;
+        });
+        if (source.origins.isEmpty() || replica.reconciliation.isRunning()) stop(from);
+        else pull(from, source);
+    }
+
+    /** Returns whether any origin has advanced since the last pull. */
+    private boolean noteProgress(Address peer, Source source) {
+        boolean hasAdvanced = false;
+        for (long origin : List.copyOf(source.origins.keySet())) {
+            Wanted wanted = source.origins.get(origin);
+            if (wanted == null || wanted.askedVersion < 0 || versionOf(origin) <= wanted.askedVersion) continue;
+            hasAdvanced = true;
+            wanted.advancedNanos = replica.nowNanos;
+            source.origins.putLast(origin, wanted);
+            // Not sooner, or this node could take the followers that the writer has asked.
+            if (wanted.isStream && !wanted.wasPassedOn) replica.spreader.passOn(origin, peer);
+            wanted.wasPassedOn = true;
+        }
+        return hasAdvanced;
+    }
+
+    /** Stops pulling from a peer. Anti-entropy finds another one for what is still missing. */
+    void stop(Address peer) {
+        Source source = sources.remove(peer);
+        if (source == null) return;
+        timeouts.cancel(peer);
+        for (long origin : source.origins.keySet()) pulled.remove(origin);
+    }
+
+    long nextDeadlineNanos() {
+        return timeouts.nextDeadlineNanos();
+    }
+
+    void tick() {
+        for (Address silent; (silent = timeouts.pollDue(replica.nowNanos)) != null; ) {
+            // The reply may be under way on a slow link, where asking again and again would only add copies.
+            backoffShift = Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT);
+            stop(silent);
+            replica.continueExchanges(false);
+        }
+    }
+}

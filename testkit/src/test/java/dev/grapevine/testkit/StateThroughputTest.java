@@ -1,0 +1,197 @@
+package dev.grapevine.testkit;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
+import dev.grapevine.WriteResult;
+import dev.grapevine.sim.Latency;
+import dev.grapevine.sim.Link;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The network and the receivers set the pace of replicated state. Processors are infinitely fast in virtual time, so a
+ * constant or a timer that limits a rate shows here. Under loss the limit is the simulator's TCP, which waits 200 ms for
+ * each lost segment.
+ */
+class StateThroughputTest {
+    private static final int VALUE_BYTES = 1_000;
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"healthy, 150", "1 % loss, 1500", "TCP blocked, 1000"})
+    void threeWritersReplicateAtTheSpeedOfTheNetwork(String network, int maxMillis) {
+        try (SimulatedCluster cluster = start(3, network)) {
+            Duration start = cluster.now();
+            for (int i = 0; i < 15_000; i++) map(cluster.node(i % 3)).put("k" + i, new byte[200]);
+            awaitSize(cluster, cluster.nodes(), 15_000);
+            assertThat(cluster.now().minus(start)).isLessThan(ofMillis(maxMillis));
+            assertThat(sentBytes(cluster)).as("two copies").isLessThan(15_000L * 220 * 2 * 5 / 4);
+        }
+    }
+
+    @ParameterizedTest(name = "{0}, values of {1} bytes, tombstones collected: {2}")
+    @CsvSource({
+        "healthy, 1000, false, 1000",
+        "healthy, 1000, true, 1000",
+        "healthy, 4000, false, 1000",
+        "healthy, 1000000, false, 1000",
+        "1 % loss, 1000, false, 8000",
+        "TCP blocked, 1000, false, 2000"
+    })
+    void aNewMemberReceivesOneCopyAtTheSpeedOfTheNetwork(
+            String network, int valueBytes, boolean hasCollected, int maxMillis) {
+        try (SimulatedCluster cluster = start(3, "healthy")) {
+            int bytes = 9_000_000;
+            for (int i = 0; i < bytes / valueBytes; i++)
+                map(cluster.node(i % 3)).put("k" + i, value(cluster, valueBytes));
+            if (hasCollected) { // a newcomer must then reconcile
+                cluster.node(0).state().set("set").add("gone").join();
+                cluster.node(0).state().set("set").remove("gone").join();
+            }
+            cluster.runFor(ofSeconds(30));
+            long before = sentBytes(cluster);
+            impair(cluster, network);
+            Duration start = cluster.now();
+            cluster.add().initialSync().join();
+            assertThat(cluster.now().minus(start)).isLessThan(ofMillis(maxMillis));
+            assertThat(map(cluster.node(3)).keys()).hasSize(bytes / valueBytes);
+            assertThat(sentBytes(cluster) - before).isLessThan(bytes * 11L / 10);
+        }
+    }
+
+    @GrapevineTest(nodes = 40, seeds = 1)
+    void aStreamOfWritesCostsNoMemberMoreThanAFewCopies(SimulatedCluster cluster) {
+        settle(cluster);
+        for (int i = 0; i < 2_000; i++) {
+            map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
+            if (i % 20 == 0) cluster.runFor(ofMillis(10));
+        }
+        cluster.eventually("all have all", ofMillis(100), () -> hasSize(cluster.nodes(), 2_000));
+        long copyBytes = 2_000L * (VALUE_BYTES + 20);
+        assertThat(sentBytes(cluster)).isLessThan(39 * copyBytes * 11 / 10);
+        for (Grapevine node : cluster.nodes())
+            assertThat(node.state().status().sentBytes()).isLessThan(7 * copyBytes);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aSlowLinkHoldsTheWriterBackUntilItsQueueIsFull(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("n" + i).heapBytes(128 << 20));
+        settle(cluster);
+        cluster.simulation().bandwidth(cluster.host(0), 300_000);
+        List<CompletableFuture<WriteResult>> writes = new ArrayList<>();
+        for (int i = 0; i < 5_900; i++) writes.add(map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]));
+        cluster.runFor(ofMillis(1));
+        for (int i = 5_900; i < 9_000; i++) writes.add(map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]));
+        assertThatThrownBy(writes.getLast()::join).hasMessageContaining("write queue is full");
+        cluster.always(
+                "the writer is at most 2 MiB ahead, and nobody fails",
+                ofSeconds(30),
+                () -> size(cluster.node(0)) - size(cluster.node(1)) < 2_400
+                        && cluster.node(1).liveMembers() == 2);
+        assertThat(writes).allMatch(CompletableFuture::isDone);
+        writes.removeIf(CompletableFuture::isCompletedExceptionally);
+        assertThat(size(cluster.node(1))).isEqualTo(writes.size()).isGreaterThan(7_000);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aSilentMemberHoldsTheWriterBackForOneSecond(SimulatedCluster cluster) {
+        settle(cluster);
+        cluster.pause(2);
+        Duration start = cluster.now();
+        for (int i = 0; i < 14_000; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
+        awaitSize(cluster, cluster.nodes().subList(0, 2), 14_000);
+        assertThat(cluster.now().minus(start)).isBetween(ofMillis(1_000), ofMillis(1_400));
+        cluster.resume(2);
+        awaitSize(cluster, cluster.nodes(), 14_000);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aMemberThatStaysSlowHoldsTheWriterBackForTenSeconds(SimulatedCluster cluster) {
+        settle(cluster);
+        for (int i = 0; i < 100; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
+        awaitSize(cluster, cluster.nodes(), 100);
+        Link slow = Link.LAN.latency(new Latency.Constant(90_000_000));
+        cluster.simulation().network().link(cluster.host(0), cluster.host(2), slow);
+        cluster.simulation().network().link(cluster.host(2), cluster.host(0), slow);
+        Duration start = cluster.now();
+        for (int i = 100; i < 22_000; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
+        awaitSize(cluster, cluster.nodes().subList(0, 2), 22_000);
+        assertThat(cluster.now().minus(start)).isBetween(ofSeconds(10), ofSeconds(11));
+    }
+
+    @ParameterizedTest(name = "values of {0} bytes")
+    @ValueSource(ints = {1_000, 20_000, 2_000_000})
+    void valuesCrossASlowLinkOnce(int valueBytes) {
+        try (SimulatedCluster cluster = start(2, "healthy")) {
+            cluster.simulation().bandwidth(cluster.host(0), 100_000);
+            int count = 2_000_000 / valueBytes;
+            for (int i = 0; i < count; i++) map(cluster.node(0)).put("k" + i, value(cluster, valueBytes));
+            cluster.eventually("they have arrived", ofSeconds(30), () -> size(cluster.node(1)) == count);
+            assertThat(sentBytes(cluster)).isLessThan(2_300_000);
+        }
+    }
+
+    /** A chunk then blocks the link for so long that its sender is declared failed now and then. */
+    @GrapevineTest(nodes = 2, seeds = 2)
+    void aLargeValueCrossesAVerySlowLink(SimulatedCluster cluster) {
+        settle(cluster);
+        cluster.simulation().bandwidth(cluster.host(0), 30_000);
+        map(cluster.node(0)).put("k", value(cluster, 2_000_000));
+        cluster.eventually("it has arrived", ofSeconds(300), () -> size(cluster.node(1)) == 1);
+    }
+
+    private static SimulatedCluster start(int nodes, String network) {
+        SimulatedCluster cluster = SimulatedCluster.of(nodes, 1);
+        settle(cluster);
+        impair(cluster, network);
+        return cluster;
+    }
+
+    // Until the members' cached member lists are complete too.
+    private static void settle(SimulatedCluster cluster) {
+        cluster.awaitJoined();
+        cluster.runFor(ofSeconds(1));
+    }
+
+    private static void impair(SimulatedCluster cluster, String network) {
+        if (network.equals("1 % loss")) cluster.loss(0.01);
+        if (network.equals("TCP blocked")) cluster.dropTcp(0, 1, 2);
+    }
+
+    private static byte[] value(SimulatedCluster cluster, int bytes) {
+        byte[] value = new byte[bytes];
+        cluster.random().nextBytes(value);
+        return value;
+    }
+
+    private static LwwMap map(Grapevine node) {
+        return node.state().lwwMap("m");
+    }
+
+    private static int size(Grapevine node) {
+        return node.state().status().size();
+    }
+
+    private static boolean hasSize(List<Grapevine> nodes, int size) {
+        return nodes.stream().allMatch(node -> size(node) == size);
+    }
+
+    private static void awaitSize(SimulatedCluster cluster, List<Grapevine> nodes, int size) {
+        cluster.eventually("they have " + size + " keys", ofSeconds(60), () -> hasSize(nodes, size));
+    }
+
+    private static long sentBytes(SimulatedCluster cluster) {
+        return cluster.nodes().stream()
+                .mapToLong(node -> node.state().status().sentBytes())
+                .sum();
+    }
+}
