@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -33,15 +34,17 @@ public final class LwwMap {
 
     private final Replica replica;
     private final String namespace;
+    private final Function<String, Optional<byte[]>> reader;
 
     LwwMap(Replica replica, String name) {
         this.replica = replica;
         this.namespace = Namespaces.lwwMap(name);
+        this.reader = replica.reader("", namespace);
     }
 
     /** Returns the value of a key from the local replica. */
     public Optional<byte[]> get(String key) {
-        return replica.latest(StateKey.shared(namespace, key));
+        return reader.apply(key);
     }
 
     /** Returns the value of a key, decoded as UTF-8. */

@@ -65,7 +65,7 @@ public final class NodeState {
 
     /** Returns the value of a key in a node's state, from the local replica. */
     public Optional<byte[]> get(String owner, String key) {
-        return replica.latest(StateKey.nodeState(owner, key));
+        return replica.reader(owner, "").apply(key);
     }
 
     /** Returns the value of a key in a node's state, decoded as UTF-8. */

@@ -2,9 +2,11 @@ package dev.grapevine;
 
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A replicated observed-remove set (OR-Set), a CRDT that any node may change. A remove covers only the adds that its
@@ -21,15 +23,17 @@ public final class ORSet {
 
     private final Replica replica;
     private final String namespace;
+    private final Function<String, Optional<byte[]>> reader;
 
     ORSet(Replica replica, String name) {
         this.replica = replica;
         this.namespace = Namespaces.set(name);
+        this.reader = replica.reader("", namespace);
     }
 
     /** Returns whether the local replica contains the element. */
     public boolean contains(String element) {
-        return replica.latest(StateKey.shared(namespace, element)).isPresent();
+        return reader.apply(element).isPresent();
     }
 
     /** Returns a {@linkplain ReplicatedState weakly consistent} copy of the elements, in ascending order. */

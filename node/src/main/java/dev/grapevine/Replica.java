@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +33,13 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         return machine.store();
     }
 
-    /** Returns the winning value of a key; empty if there is none. */
-    Optional<byte[]> latest(StateKey key) {
-        return Optional.ofNullable(store().latestValue(key));
+    /** Returns a function from a name to its winning value, in a node's state or in a collection. */
+    Function<String, Optional<byte[]>> reader(String node, String namespace) {
+        Function<String, byte @Nullable []> values = machine.store().latestValues(node, namespace);
+        return name -> {
+            driver.checkCaller();
+            return Optional.ofNullable(values.apply(name));
+        };
     }
 
     /** Returns the keys of a namespace that have a value, in ascending order. */

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -18,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class EntryTable {
     private final long hashSecret;
-    private final RowTable<Partition> partitions = new RowTable<>(Partition::contains);
+    private final RowTable<StateKey, Partition> partitions = new RowTable<>(Partition::contains);
 
-    private record Partition(String owner, String namespace, RowTable<Object> rows) {
+    private record Partition(String owner, String namespace, RowTable<byte[], Object> rows) {
         boolean contains(StateKey key) {
             return namespace.equals(key.namespace()) && owner.equals(key.owner());
         }
@@ -41,10 +42,11 @@ final class EntryTable {
                     : PackedEntry.latestValue((byte[]) row);
         }
 
-        static boolean hasName(Object row, StateKey key) {
-            return row instanceof KeyedEntry keyed
-                    ? keyed.key().name().equals(key.name())
-                    : PackedEntry.hasName((byte[]) row, key.name());
+        static boolean hasName(Object row, byte[] packedName) {
+            byte[] packed = row instanceof KeyedEntry keyed
+                    ? PackedEntry.packName(keyed.key().name())
+                    : (byte[]) row;
+            return PackedEntry.hasName(packed, packedName);
         }
 
         void forEach(BiConsumer<StateKey, Entry> action) {
@@ -66,15 +68,28 @@ final class EntryTable {
     Entry get(StateKey key) {
         Partition partition = partitions.get(partitionHash(key), key);
         if (partition == null) return Entry.ABSENT;
-        Object row = partition.rows.get(nameHash(key), key);
+        Object row = row(partition, key.name());
         return row == null ? Entry.ABSENT : partition.entry(row);
     }
 
-    /** Returns {@link Entry#latestValue} without unpacking the entry. */
-    byte @Nullable [] latestValue(StateKey key) {
-        Partition partition = partitions.get(partitionHash(key), key);
-        Object row = partition == null ? null : partition.rows.get(nameHash(key), key);
-        return row == null ? null : Partition.latestValue(row);
+    /** Returns a function from a name to its {@link Entry#latestValue} in one partition. It unpacks nothing else. */
+    Function<String, byte @Nullable []> latestValues(String owner, String namespace) {
+        return new Function<>() {
+            // A partition that was removed stays empty. So a row that is found in this one is current.
+            private volatile @Nullable Partition known;
+
+            @Override
+            public byte @Nullable [] apply(String name) {
+                Partition partition = known;
+                Object row = partition == null || name.length() > StateKey.MAX_NAME_BYTES ? null : row(partition, name);
+                if (row != null) return Partition.latestValue(row);
+                StateKey key = new StateKey(owner, namespace, name);
+                Partition current = partitions.get(partitionHash(key), key);
+                if (current == null || current.equals(partition)) return null;
+                known = current;
+                return apply(name);
+            }
+        };
     }
 
     /** Visits the entries that have the owner and namespace of this key. */
@@ -105,9 +120,10 @@ final class EntryTable {
             partition = partitions.add(
                     partitionHash, new Partition(key.owner(), key.namespace(), new RowTable<>(Partition::hasName)));
         long first = (long) partition << 32;
-        RowTable<Object> rows = partition(first).rows;
-        int nameHash = nameHash(key);
-        int number = rows.find(nameHash, key);
+        RowTable<byte[], Object> rows = partition(first).rows;
+        byte[] name = PackedEntry.packName(key.name());
+        int nameHash = hash(name);
+        int number = rows.find(nameHash, name);
         return first + (number == RowTable.NONE ? rows.add(nameHash, new KeyedEntry(key, Entry.ABSENT)) : number);
     }
 
@@ -127,8 +143,8 @@ final class EntryTable {
 
     /** Removes the key that has this row id, which another key may then get. */
     void remove(long rowId, StateKey key) {
-        RowTable<Object> rows = partition(rowId).rows;
-        rows.remove(nameHash(key), (int) rowId);
+        RowTable<byte[], Object> rows = partition(rowId).rows;
+        rows.remove(hash(PackedEntry.packName(key.name())), (int) rowId);
         if (rows.isEmpty()) partitions.remove(partitionHash(key), (int) (rowId >>> 32));
     }
 
@@ -157,11 +173,16 @@ final class EntryTable {
         return Objects.requireNonNull(partition(rowId).rows.row((int) rowId));
     }
 
-    private int partitionHash(StateKey key) {
-        return (int) SipHash.of(hashSecret, key.isShared() ? key.namespace() : key.owner());
+    private @Nullable Object row(Partition partition, String name) {
+        byte[] packedName = PackedEntry.packName(name);
+        return partition.rows.get(hash(packedName), packedName);
     }
 
-    private int nameHash(StateKey key) {
-        return (int) SipHash.of(hashSecret, key.name());
+    private int partitionHash(StateKey key) {
+        return hash(PackedEntry.packName(key.isShared() ? key.namespace() : key.owner()));
+    }
+
+    private int hash(byte[] packedName) {
+        return (int) SipHash.of(hashSecret, packedName);
     }
 }

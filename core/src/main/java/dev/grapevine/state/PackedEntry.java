@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Packs an entry and its key's name into one array, which takes a quarter of the memory of their objects. The format
  * exists only in memory, so nothing is validated. Run ids and timestamps take eight bytes; other numbers are varints.
  * <ol>
- * <li>The name: twice its length, plus one if it is not Latin-1 and so has two bytes per character; the characters.
+ * <li>The name: its size in two bytes, with {@link #WIDE} if it is UTF-16 instead of Latin-1, and its characters.
  * <li>The value of the {@linkplain Entry#latest latest} sibling, which is all that most reads need. A value is its size
  *     plus one, or 0 for a delete or none, and its bytes.
  * <li>The version vector: its size, and the run id and version of each origin.
@@ -22,13 +22,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class PackedEntry {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle CHARS = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final int WIDE = 0x8000;
     private static final int MAX_NUMBER_BYTES = 9;
 
     private final byte[] bytes;
     private int position;
 
+    /** Creates a cursor that starts after the name. */
     private PackedEntry(byte[] bytes) {
         this.bytes = bytes;
+        this.position = nameEnd(bytes);
     }
 
     /** Returns whether the entry has no large value, and the key and the vector tell all that its origins need. */
@@ -45,11 +49,11 @@ final class PackedEntry {
     static byte[] pack(String name, Entry entry) {
         VersionVector vector = entry.context();
         List<Sibling> siblings = entry.siblings();
-        int maxBytes = 2 * name.length() + MAX_NUMBER_BYTES * (2 + 2 * vector.size() + 4 * siblings.size());
+        byte[] packedName = packName(name);
+        int maxBytes = packedName.length + MAX_NUMBER_BYTES * (2 + 2 * vector.size() + 4 * siblings.size());
         for (int i = 0; i < siblings.size(); i++)
             maxBytes += siblings.get(i).value().size();
-        PackedEntry out = new PackedEntry(new byte[maxBytes]);
-        out.writeName(name);
+        PackedEntry out = new PackedEntry(Arrays.copyOf(packedName, maxBytes));
         int latest = siblings.isEmpty() ? 0 : entry.latestIndex();
         out.writeValue(siblings.isEmpty() ? Value.DELETED : siblings.get(latest).value());
         out.writeVarint(vector.size());
@@ -69,34 +73,45 @@ final class PackedEntry {
         return Arrays.copyOf(out.bytes, out.position);
     }
 
-    static boolean hasName(byte[] packed, String name) {
-        PackedEntry in = new PackedEntry(packed);
-        int header = in.readInt();
-        if (header / 2 != name.length()) return false;
-        for (int i = 0; i < name.length(); i++) if (in.nameChar(header, i) != name.charAt(i)) return false;
-        return true;
+    /** Returns the bytes with which the packed entries of a name begin, and those of no other name. */
+    static byte[] packName(String name) {
+        int length = name.length();
+        byte[] packed = new byte[Character.BYTES + length];
+        int allBits = 0;
+        for (int i = 0; i < length; i++) {
+            allBits |= name.charAt(i);
+            packed[Character.BYTES + i] = (byte) name.charAt(i);
+        }
+        if (allBits > 0xFF) {
+            packed = new byte[Character.BYTES * (1 + length)];
+            for (int i = 0; i < length; i++) CHARS.set(packed, Character.BYTES * (1 + i), name.charAt(i));
+        }
+        CHARS.set(packed, 0, (char) (allBits > 0xFF ? WIDE | 2 * length : length));
+        return packed;
+    }
+
+    static boolean hasName(byte[] packed, byte[] packedName) {
+        int length = packedName.length;
+        return packed.length >= length && Arrays.equals(packed, 0, length, packedName, 0, length);
     }
 
     static String name(byte[] packed) {
-        PackedEntry in = new PackedEntry(packed);
-        int header = in.readInt();
-        if (!isWide(header)) return new String(packed, in.position, header / 2, StandardCharsets.ISO_8859_1);
-        char[] name = new char[header / 2];
-        for (int i = 0; i < name.length; i++) name[i] = in.nameChar(header, i);
+        int size = nameEnd(packed) - Character.BYTES;
+        if ((char) CHARS.get(packed, 0) < WIDE)
+            return new String(packed, Character.BYTES, size, StandardCharsets.ISO_8859_1);
+        char[] name = new char[size / Character.BYTES]; // a charset would replace unpaired surrogates
+        for (int i = 0; i < name.length; i++) name[i] = (char) CHARS.get(packed, Character.BYTES * (1 + i));
         return new String(name);
     }
 
     /** Returns a copy of the latest value; null if the entry {@linkplain Entry#hasValue has none}. */
     static byte @Nullable [] latestValue(byte[] packed) {
-        PackedEntry in = new PackedEntry(packed);
-        in.skipName();
-        return in.readBytes();
+        return new PackedEntry(packed).readBytes();
     }
 
     /** Unpacks the entry of a key with this {@linkplain StateKey#owner owner}. */
     static Entry entry(byte[] packed, String owner) {
         PackedEntry in = new PackedEntry(packed);
-        in.skipName();
         Value latestValue = in.readValue();
         Origin[] origins = new Origin[in.readInt()];
         long[] versions = new long[origins.length];
@@ -113,29 +128,8 @@ final class PackedEntry {
         return new Entry(new VersionVector(origins, versions), List.of(siblings));
     }
 
-    private void writeName(String name) {
-        boolean isWide = false;
-        for (int i = 0; i < name.length(); i++) isWide |= name.charAt(i) > 0xFF;
-        writeVarint(2L * name.length() + (isWide ? 1 : 0));
-        for (int i = 0; i < name.length(); i++) {
-            if (isWide) bytes[position++] = (byte) (name.charAt(i) >>> 8);
-            bytes[position++] = (byte) name.charAt(i);
-        }
-    }
-
-    private static boolean isWide(int nameHeader) {
-        return (nameHeader & 1) != 0;
-    }
-
-    /** Returns a character of the name that starts at the current position. */
-    private char nameChar(int header, int index) {
-        if (!isWide(header)) return (char) (bytes[position + index] & 0xFF);
-        return (char) (bytes[position + 2 * index] << 8 | bytes[position + 2 * index + 1] & 0xFF);
-    }
-
-    private void skipName() {
-        int header = readInt();
-        position += header / 2 * (isWide(header) ? 2 : 1);
+    private static int nameEnd(byte[] packed) {
+        return Character.BYTES + ((char) CHARS.get(packed, 0) & ~WIDE);
     }
 
     private void writeValue(Value value) {

@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  * a search cannot miss a key that is present throughout. A number may be reused during a search, which is harmless
  * because the row's own key is compared.
  *
+ * @param <K> type of the keys
  * @param <R> type of the rows, which must be immutable or safe for concurrent readers
  */
-final class RowTable<R> {
+final class RowTable<K, R> {
     static final int NONE = -1;
 
     private static final VarHandle ROWS = MethodHandles.arrayElementVarHandle(Object[].class);
@@ -33,7 +34,7 @@ final class RowTable<R> {
     private static final long REMOVED = 1L << 32; // like FREE, it has the number NONE
     private static final int[] NO_NUMBERS = {};
 
-    private final BiPredicate<R, StateKey> hasKey;
+    private final BiPredicate<R, K> hasKey;
     private volatile @Nullable Object[] rows = new Object[1];
     private volatile long[] slots = new long[2]; // the hash in the upper half, the number plus one in the lower
 
@@ -43,7 +44,7 @@ final class RowTable<R> {
     private int[] freeNumbers = NO_NUMBERS;
     private int freeCount;
 
-    RowTable(BiPredicate<R, StateKey> hasKey) {
+    RowTable(BiPredicate<R, K> hasKey) {
         this.hasKey = hasKey;
     }
 
@@ -51,7 +52,7 @@ final class RowTable<R> {
 
     /** Returns the row with this key; null if there is none. */
     @Nullable
-    R get(int hash, StateKey key) {
+    R get(int hash, K key) {
         long[] index = slots;
         for (int at = home(hash, index); ; at = next(at, index)) {
             long slot = (long) SLOTS.getVolatile(index, at);
@@ -61,7 +62,7 @@ final class RowTable<R> {
         }
     }
 
-    private @Nullable R match(long slot, int hash, StateKey key) {
+    private @Nullable R match(long slot, int hash, K key) {
         R row = hashOf(slot) != hash || slot == REMOVED ? null : row(numberOf(slot));
         return row != null && hasKey.test(row, key) ? row : null;
     }
@@ -93,7 +94,7 @@ final class RowTable<R> {
     }
 
     /** Returns the number of the row with this key, or {@link #NONE}. */
-    int find(int hash, StateKey key) {
+    int find(int hash, K key) {
         long[] index = slots;
         for (int at = home(hash, index); index[at] != FREE; at = next(at, index))
             if (match(index[at], hash, key) != null) return numberOf(index[at]);

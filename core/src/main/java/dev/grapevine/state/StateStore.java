@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * was unreachable, would break that: the store ignores its old value, but the tombstone that explains why was
  * collected. So the store repeats the delete ({@link #repeatDeletes}).
  *
- * <p>Any thread may call {@link #get}, {@link #latestValue}, {@link #size}, the reads in {@link Namespaces} and {@link CounterState#value}
+ * <p>Any thread may call {@link #get}, {@link #latestValues}, {@link #size}, the reads in {@link Namespaces} and {@link CounterState#value}
  * while the machine runs. They see each key's changes in order, and every change that happened-before the call, which
  * includes those of all effects that were performed. Everything else belongs to the machine's thread.
  */
@@ -84,9 +85,12 @@ public final class StateStore {
         return entry.isAbsent() ? null : entry;
     }
 
-    /** Returns a copy of a key's {@linkplain Entry#latest latest} visible value; null if there is none. */
-    public byte @Nullable [] latestValue(StateKey key) {
-        return visible.table.latestValue(key);
+    /**
+     * Returns a function from the name of a {@link StateKey} to a copy of its {@linkplain Entry#latest latest} visible
+     * value, or null if there is none. It is faster than {@link #get}, most of all if it is reused.
+     */
+    public Function<String, byte @Nullable []> latestValues(String owner, String namespace) {
+        return visible.table.latestValues(owner, namespace);
     }
 
     /** Returns a sorted copy of all visible entries, including tombstones. It is slow and large: for inspection. */

@@ -6,15 +6,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Threads read a store while another writes it. */
@@ -24,6 +28,7 @@ class ConcurrentReadsIT {
     private static final int STABLE_KEYS = 8;
 
     private final StateStore store = new StateStore();
+    private final Map<String, Function<String, byte @Nullable []>> readers = new ConcurrentHashMap<>();
     private final AtomicLong finishedStep = new AtomicLong();
 
     /** Meanwhile arrays grow, indexes are rebuilt, and the numbers of rows and partitions are reused. */
@@ -80,9 +85,9 @@ class ConcurrentReadsIT {
         finishedStep.set(1);
         AtomicBoolean isOver = new AtomicBoolean();
         try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
-            List<Future<?>> readers = new ArrayList<>();
+            List<Future<?>> checks = new ArrayList<>();
             for (int i = 0; i < 2; i++)
-                readers.add(threads.submit(() -> {
+                checks.add(threads.submit(() -> {
                     do check.accept(finishedStep.get());
                     while (!isOver.get());
                 }));
@@ -95,7 +100,7 @@ class ConcurrentReadsIT {
             } finally {
                 isOver.set(true);
             }
-            for (Future<?> reader : readers) reader.get();
+            for (Future<?> running : checks) running.get();
         }
     }
 
@@ -115,7 +120,8 @@ class ConcurrentReadsIT {
 
     /** Returns the step that wrote a key; 0 if it has no value. */
     private long read(StateKey key) {
-        byte[] value = store.latestValue(key);
+        byte[] value = readers.computeIfAbsent(key.namespace(), namespace -> store.latestValues("", namespace))
+                .apply(key.name());
         if (value == null) return 0;
         String[] parts = new String(value, UTF_8).split(" ", -1);
         assertThat(parts[0]).isEqualTo(key.toString());

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,11 +25,14 @@ class EntryTableTest {
         SplittableRandom random = new SplittableRandom(1);
         EntryTable table = new EntryTable(hashSecret);
         Map<StateKey, Entry> model = new TreeMap<>();
+        Map<String, Function<String, byte @Nullable []>> readers = new TreeMap<>(); // they outlive their partitions
         Map<StateKey, Long> rowIds = new TreeMap<>();
         for (int step = 0; step < 6000; step++) {
             StateKey key = key(random);
             assertSame(table.get(key), model.getOrDefault(key, Entry.ABSENT));
-            assertThat(table.latestValue(key))
+            var reader = readers.computeIfAbsent(
+                    key.owner() + "/" + key.namespace(), absent -> table.latestValues(key.owner(), key.namespace()));
+            assertThat(reader.apply(key.name()))
                     .isEqualTo(model.getOrDefault(key, Entry.ABSENT).latestValue());
             long rowId = table.reserve(key);
             assertThat(rowId).isEqualTo(rowIds.computeIfAbsent(key, absent -> rowId));
