@@ -31,11 +31,14 @@ final class PublishBuffer {
         final CompletableFuture<Published> published;
         final List<CompletableFuture<Topic.Publication>> waiters = new ArrayList<>(0);
         final @Nullable Content large;
-        Messages.@Nullable Builder messages; // null once the loop has taken it
+
+        @Nullable
+        Messages messages; // null while it is open
+
         long bytes;
         boolean isSubmitted;
 
-        Pending(long firstSequence, Messages.Builder messages, @Nullable Content large, Driver driver) {
+        Pending(long firstSequence, @Nullable Messages messages, @Nullable Content large, Driver driver) {
             this.firstSequence = firstSequence;
             this.messages = messages;
             this.large = large;
@@ -53,6 +56,7 @@ final class PublishBuffer {
 
     // The rest is guarded by this.
     private @Nullable Pending open; // the newest batch, while it can grow
+    private Messages.@Nullable Builder builder; // of that batch
     private long creditBytes;
     private long nextSequence; // valid while there is credit
     private long onCreditBytes; // of the batches that the machine has not completed
@@ -88,37 +92,39 @@ final class PublishBuffer {
                             + " bytes on this topic); wait until earlier messages are accepted"));
                     return result;
                 }
-                batch = large == null ? append(message, 0) : start(large);
+                batch = large == null ? append(message, 0) : large;
+                if (large != null) closeAndSubmitOpen();
                 creditBytes = 0;
                 waitingBytes += bytes;
                 batch.waiters.add(result);
             }
             batch.bytes += bytes;
             // Behind a batch that waits for flow control, it could only wait too, so it stays here and grows.
-            if (batch.isOnCredit() || waitingBytes == batch.bytes) submit(batch);
+            if (batch.isOnCredit() || waitingBytes == batch.bytes || large != null) submit(batch);
         }
         return result;
     }
 
     // Copies and hashes outside the lock, which the event loop needs.
     private Pending largeBatch(byte[] message) {
-        Messages.Builder copy = new Messages.Builder(message);
-        return new Pending(0, copy, Content.of(copy.build().bytes()), driver);
+        byte[] copy = message.clone();
+        return new Pending(0, Messages.of(copy), Content.of(copy), driver);
     }
 
     private Pending append(byte[] message, long sequence) {
-        Pending batch = open;
-        if (batch != null
-                && batch.isOnCredit() == (sequence != 0)
-                && batch.messages != null
-                && batch.messages.add(message)) return batch;
-        return start(new Pending(sequence, new Messages.Builder(message), null, driver));
+        if (open != null && builder != null && open.isOnCredit() == (sequence != 0) && builder.add(message))
+            return open;
+        closeAndSubmitOpen();
+        builder = new Messages.Builder(message, registry.takeSpare());
+        open = new Pending(sequence, null, null, driver);
+        return open;
     }
 
-    private Pending start(Pending batch) {
-        flush();
-        open = batch;
-        return batch;
+    private void closeAndSubmitOpen() {
+        Pending batch = open;
+        if (batch == null) return;
+        close(batch);
+        submit(batch);
     }
 
     /** Hands every message so far to the machine, ahead of any later command. */
@@ -133,17 +139,20 @@ final class PublishBuffer {
     }
 
     private TopicCommand command(Pending batch) {
-        Messages messages = Objects.requireNonNull(close(batch)).build();
+        Messages messages = close(batch);
         return new TopicCommand.Publish(
                 topic.topic(), topic.guarantee(), topic.retentionMillis(), batch.firstSequence, messages, batch.large);
     }
 
-    @SuppressWarnings("ReferenceEquality") // batches have identity
-    private synchronized Messages.@Nullable Builder close(Pending batch) {
-        if (open == batch) open = null;
-        Messages.Builder messages = batch.messages;
-        batch.messages = null;
-        return messages;
+    /** Ends a batch if it is still open, and returns its messages. */
+    private synchronized Messages close(Pending batch) {
+        if (batch.messages == null) {
+            batch.messages = Objects.requireNonNull(builder).build();
+            registry.putSpare(builder.buffer());
+            builder = null;
+            open = null;
+        }
+        return batch.messages;
     }
 
     private void onDone(Pending batch, Object outcome) {

@@ -64,7 +64,7 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
     }
 
     @Override
-    public synchronized void open(Executor executor) {
+    public void open(Executor executor) {
         this.executor = executor;
         schedule();
     }
@@ -79,15 +79,19 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
     }
 
     @Override
-    public synchronized boolean offer(Event event) {
+    public boolean offer(Event event) {
+        boolean isQueued = add((Delivered) event);
+        schedule();
+        return isQueued;
+    }
+
+    private synchronized boolean add(Delivered batch) {
         if (isClosed) return true;
         if (queuedBytes - largestBytes >= maxBytes) return false;
-        Delivered batch = (Delivered) event;
         queue.add(batch);
         queuedBytes += bytes(batch);
         largestBytes = Math.max(largestBytes, bytes(batch));
         updatePause();
-        schedule();
         return true;
     }
 
@@ -102,10 +106,13 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
         driver.submit(() -> pauses ? new TopicCommand.Pause(id, topic) : new TopicCommand.Resume(id), outcome -> {});
     }
 
+    // The task starts outside the lock, which is the first thing that it needs.
     private void schedule() {
         Executor running = executor;
-        if (isRunning || running == null || queue.isEmpty()) return;
-        isRunning = true;
+        synchronized (this) {
+            if (isRunning || running == null || queue.isEmpty()) return;
+            isRunning = true;
+        }
         running.execute(this::deliver);
     }
 
@@ -117,14 +124,15 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
                 if (next == null || next.nextSequence > next.batch.lastSequence())
                     current = next = advance(next != null);
                 if (next == null) return;
-                String origin = next.batch.publisher().origin();
-                listener.accept(new Topic.Message(origin, next.nextSequence++, next.cursor.next(), next.at));
+                int length = next.cursor.next();
+                int offset = next.cursor.end() - length;
+                listener.accept(new Topic.Message(next.batch, next.nextSequence++, offset, length, next.at));
             }
         } finally {
             synchronized (this) {
                 isRunning = false;
-                schedule();
             }
+            schedule();
         }
     }
 

@@ -7,9 +7,11 @@ import dev.grapevine.runtime.Driver;
 import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicEvent;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -26,23 +28,59 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Topic {
     /**
-     * A delivered message, from a peer or from this node.
-     *
-     * @param origin the name of the publisher
-     * @param sequence per publisher and topic, starting at 1
-     * @param bytes a copy of the payload
-     * @param at when this node received it
+     * A delivered message, from a peer or from this node. Immutable. It refers to its batch of up to 64 KiB, so to keep
+     * a few messages for long, keep their {@link #bytes}.
      */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    public record Message(String origin, long sequence, byte[] bytes, Instant at) {
+    public static final class Message {
+        private final TopicEvent.Delivered batch;
+        private final long sequence;
+        private final int offset;
+        private final int length;
+        private final Instant at;
+
+        Message(TopicEvent.Delivered batch, long sequence, int offset, int length, Instant at) {
+            this.batch = batch;
+            this.sequence = sequence;
+            this.offset = offset;
+            this.length = length;
+            this.at = at;
+        }
+
+        /** Returns the name of the publisher. */
+        public String origin() {
+            return batch.publisher().origin();
+        }
+
+        /** Returns the sequence number, per publisher and topic, starting at 1. */
+        public long sequence() {
+            return sequence;
+        }
+
+        /** Returns when this node received it. */
+        public Instant at() {
+            return at;
+        }
+
+        /** Returns a new copy of the payload. */
+        public byte[] bytes() {
+            return Arrays.copyOfRange(batch.messages().bytes(), offset, offset + length);
+        }
+
+        /** Returns a read-only view of the payload, from position 0, without copying it. */
+        public ByteBuffer asByteBuffer() {
+            return ByteBuffer.wrap(batch.messages().bytes())
+                    .slice(offset, length)
+                    .asReadOnlyBuffer();
+        }
+
         /** Returns the payload decoded as UTF-8. */
         public String asString() {
-            return new String(bytes, StandardCharsets.UTF_8);
+            return new String(batch.messages().bytes(), offset, length, StandardCharsets.UTF_8);
         }
 
         @Override
         public String toString() {
-            return "message " + sequence + " of " + origin + ", " + bytes.length + " bytes";
+            return "message " + sequence + " of " + origin() + ", " + length + " bytes";
         }
     }
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
 final class TopicRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
+    private static final byte[] NO_BYTES = {};
     private static final int MIN_PURGE_SIZE = 1_024;
 
     private final String node;
@@ -26,6 +28,7 @@ final class TopicRegistry {
     private final Map<PublisherId, PublishBuffer> buffers = new ConcurrentHashMap<>();
     private final AtomicLong waitingBytes = new AtomicLong();
     private final AtomicLong lastSubscriberId = new AtomicLong();
+    private final AtomicReference<byte[]> spare = new AtomicReference<>(NO_BYTES);
     private volatile long nextLogNanos = Long.MIN_VALUE;
     private volatile boolean isLeaving;
     private int purgeSize = MIN_PURGE_SIZE; // guarded by this
@@ -50,6 +53,15 @@ final class TopicRegistry {
             purgeSize = Math.max(MIN_PURGE_SIZE, 2 * buffers.size());
         }
         return buffers.computeIfAbsent(topic, absent -> new PublishBuffer(topic, this, driver));
+    }
+
+    /** Returns working memory for a batch, which may be empty. One array serves all topics. */
+    byte[] takeSpare() {
+        return spare.getAndSet(NO_BYTES);
+    }
+
+    void putSpare(byte[] bytes) {
+        if (bytes.length > 0) spare.set(bytes);
     }
 
     SubscriberQueue newSubscriberQueue(String topic, Consumer<? super Topic.Message> listener) {

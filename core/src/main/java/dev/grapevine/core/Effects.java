@@ -12,6 +12,7 @@ import java.util.List;
  */
 public final class Effects {
     private static final int BUFFER_BYTES = 68 << 10; // a payload of 64 KiB with its headers
+    private static final int MAX_KEPT_LARGE = 64; // one ack may release the send windows of two links
     private static final int SMALL_BYTES = 2_048;
 
     private final List<Effect> effects = new ArrayList<>();
@@ -53,7 +54,8 @@ public final class Effects {
         smallUsed = 0;
         largeUsed = 0;
         // Free the memory of a burst.
-        if (large.size() > 16) large.subList(16, large.size()).clear();
+        if (large.size() > MAX_KEPT_LARGE)
+            large.subList(MAX_KEPT_LARGE, large.size()).clear();
         if (small.size() > 256) small.subList(256, small.size()).clear();
     }
 }

@@ -172,7 +172,7 @@ final class BroadcastTree {
         for (Address peer : context.neighbors) log.link(peer).unannounced = false;
         for (int child : RingNeighbors.children(links, origin, self)) {
             Address peer = live.get(child).address();
-            if (context.neighbors.contains(peer)) flow.addChild(log, log.link(peer));
+            if (context.neighbors.contains(peer)) log.link(peer).child = true;
         }
     }
 
@@ -245,7 +245,7 @@ final class BroadcastTree {
     /** Makes the link to that peer eager. */
     void graft(PublisherLog log, Address peer) {
         if (!context.neighbors.contains(peer)) return;
-        flow.addChild(log, log.link(peer));
+        log.link(peer).child = true;
         if (peer.equals(log.parent)) log.parent = null; // the peer is now below this node
     }
 

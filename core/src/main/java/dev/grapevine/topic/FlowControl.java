@@ -8,7 +8,8 @@ import java.util.Map;
 
 /**
  * End-to-end flow control for reliable topics, with credit as in TCP's receive window. Each ack carries a limit: the
- * lowest offset up to which the node and its subtree have room. The publisher stays below the limits of its children.
+ * offset up to which the node has room. Its parent gets the lowest limit of the node and its other neighbors, so the
+ * publisher learns the lowest of all. Neighbors outside the tree count too, which protects a member that has no parent.
  * All windows together are half of what a node retains, so that nothing is evicted before every member has it.
  *
  * <p>A subscriber whose queue is filling closes the node's window on its topic. Neither it nor a member can hold a
@@ -65,14 +66,21 @@ final class FlowControl {
             busyUntilNanos.putLast(log.key, context.nowNanos + TopicProtocol.CUT_OFF_NANOS);
             if (busyUntilNanos.size() > totalBytes / MIN_WINDOW_BYTES) busyUntilNanos.pollFirstEntry();
         }
-        for (PublisherLog.Link link : log.links()) trackBlocking(log, link);
+        long initialBytes = Math.max(MIN_INITIAL_BYTES, windowBytes() / 8);
+        for (PublisherLog.Link link : log.links(context.neighbors)) {
+            link.window.openIfNew(log.endOffset(), initialBytes);
+            // A child's acks bring its limit unasked.
+            if (!link.child && counts(log, link) && link.window.takeRefresh(log.endOffset()))
+                context.send(link.peer, new TopicMessage.WindowProbe(log.key));
+            probeLaterIfClosed(log, link);
+        }
     }
 
-    /** Returns the limit for an ack. Only the parent's includes the subtree, so that a stale link closes no cycle. */
+    /** Returns the limit for an ack. Only the parent's includes the neighbors, so that there are no cycles. */
     long limitFor(PublisherLog log, Address peer) {
         if (!log.isReliable()) return 0;
         long limit = Math.min(ownLimit(log), Position.MAX_OFFSET);
-        return peer.equals(log.parent) ? Math.min(limit, childrenLimit(log)) : limit;
+        return peer.equals(log.parent) ? Math.min(limit, neighborsLimit(log)) : limit;
     }
 
     /** Notes the limit in an ack to the parent. */
@@ -88,7 +96,7 @@ final class FlowControl {
 
     /** Returns how many bytes this node may publish now; zero or less if it must wait. */
     long creditBytes(PublisherLog log) {
-        return log.isReliable() ? Math.min(ownLimit(log), childrenLimit(log)) - log.endOffset() : windowBytes();
+        return log.isReliable() ? Math.min(ownLimit(log), neighborsLimit(log)) - log.endOffset() : windowBytes();
     }
 
     private long ownLimit(PublisherLog log) {
@@ -99,40 +107,55 @@ final class FlowControl {
         return (incomplete == null ? log.contiguous() : incomplete.data.start()).offset() + windowBytes();
     }
 
-    // ---- children
+    // ---- neighbors
 
-    private static long childrenLimit(PublisherLog log) {
-        long limit = Position.MAX_OFFSET;
-        for (PublisherLog.Link link : log.links()) if (link.child) limit = Math.min(limit, link.window.limit());
-        return limit;
+    // The parent is left out, because its limit reaches the publisher anyway.
+    private static boolean counts(PublisherLog log, PublisherLog.Link link) {
+        return !link.peer.equals(log.parent);
     }
 
-    /** Makes a neighbor a child. */
-    void addChild(PublisherLog log, PublisherLog.Link link) {
-        if (!link.child) link.window.open(log.endOffset() + Math.max(MIN_INITIAL_BYTES, windowBytes() / 8));
-        link.child = true;
+    private static long neighborsLimit(PublisherLog log) {
+        long limit = Position.MAX_OFFSET;
+        for (PublisherLog.Link link : log.links()) if (counts(log, link)) limit = Math.min(limit, link.window.limit());
+        return limit;
     }
 
     void onAck(PublisherLog log, Address from, Acked acked) {
         PublisherLog.Link link = log.linkOrNull(from);
         if (link == null || !log.isReliable()) return;
-        link.window.onAck(acked.low(), acked.limit(), log.endOffset());
-        trackBlocking(log, link);
+        link.window.onAck(acked.limit(), log.endOffset(), context.nowNanos);
+        probeLaterIfClosed(log, link);
     }
 
-    private void trackBlocking(PublisherLog log, PublisherLog.Link link) {
-        if (link.child && link.window.trackBlocking(log.highest, log.endOffset(), context.nowNanos))
-            context.setIfUnset(new Timer.Probe(log.key), context.nowNanos + context.settings.ackTimeoutNanos());
+    private long closedForNanos(PublisherLog log, PublisherLog.Link link) {
+        return counts(log, link) ? link.window.closedForNanos(log.endOffset(), context.nowNanos) : -1;
     }
 
-    /** Asks the children that hold a publisher back for their limits, in case an update was lost, or cuts them off. */
+    private void probeLaterIfClosed(PublisherLog log, PublisherLog.Link link) {
+        long closedNanos = closedForNanos(log, link);
+        if (closedNanos < 0) return;
+        long backoffNanos = Math.clamp(
+                closedNanos / 4, context.settings.roundTripNanos(), context.settings.announceIntervalNanos());
+        context.setNoLater(new Timer.Probe(log.key), context.nowNanos + backoffNanos);
+    }
+
+    /** Asks the neighbors that hold a publisher back for their limits, or cuts them off. */
     void probe(PublisherLog log) {
         for (PublisherLog.Link link : log.links()) {
-            if (!link.child) continue;
-            if (link.window.cutOffIfOverdue(TopicProtocol.CUT_OFF_NANOS, context.nowNanos))
+            if (closedForNanos(log, link) < 0) continue;
+            long responseNanos = context.adaptiveTimeout(context.settings.graftTimeoutNanos());
+            if (link.window.cutOffIfOverdue(behindSinceNanos(log, link), responseNanos, context.nowNanos))
                 context.publish(new TopicEvent.CutOff(log.publisher, link.peer));
-            if (link.window.limit() <= log.endOffset()) context.send(link.peer, new TopicMessage.WindowProbe(log.key));
-            trackBlocking(log, link);
+            else context.send(link.peer, new TopicMessage.WindowProbe(log.key));
+            probeLaterIfClosed(log, link);
         }
+    }
+
+    // Taken from the data rather than from a timer, so that a slow member gains no time by opening its window a little.
+    private long behindSinceNanos(PublisherLog log, PublisherLog.Link link) {
+        if (link.ackedUpTo() >= log.highest) return context.nowNanos;
+        PublisherLog.Retained unacked = log.retained.get(link.ackedUpTo() + 1);
+        long linkedNanos = context.peer(link.peer).createdNanos;
+        return unacked == null ? linkedNanos : Math.max(linkedNanos, unacked.receivedNanos);
     }
 }

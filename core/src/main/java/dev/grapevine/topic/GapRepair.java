@@ -404,6 +404,7 @@ final class GapRepair {
         PublisherLog log = context.logs.get(remote.publisher());
         if (log != null && (log.local || !log.isReliable()) || remote.top() == 0) return;
         if (log != null && remote.top() <= log.contiguousUpTo()) return;
+        if (log != null) log.onAdvertised(remote.top());
         CatchUpRequest before = catchUps.get(remote.publisher());
         if (before != null
                 && !before.peer().equals(from)
@@ -466,6 +467,13 @@ final class GapRepair {
         if (log.local || gone.last().number() <= log.contiguousUpTo()) return;
         catchUps.remove(key); // another peer may be asked at once
         Position last = gone.last();
+        // On a slow link, batches that their sender has evicted may still be on their way. Only a gap is lost for sure.
+        if (last.number() > log.highest
+                && !log.retained.isEmpty()
+                && context.nowNanos - log.touchedNanos < MAX_LAG_NANOS) {
+            last = log.gapEnd();
+            if (last == null) return;
+        }
         // An expired batch is gone on all nodes. If the peer only ran out of memory or has a wrong clock, several
         // members must confirm the loss. If this node has not seen so high a batch number, several responses are
         // required, so that one bad packet does no harm. They may all come from one member, which may be the only one

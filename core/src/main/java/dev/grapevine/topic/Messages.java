@@ -5,7 +5,6 @@ import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The messages of one batch in one array, which is stored, sent and delivered as it is. A single message is the array
@@ -47,7 +46,7 @@ public record Messages(int count, byte[] bytes) implements Encodable {
         return new Messages(visitedCount, visited);
     }
 
-    /** Reads the messages in order. */
+    /** Finds the messages in {@link #bytes}, in order. */
     public static final class Cursor {
         private final boolean isSingle;
         private final ByteBuffer rest;
@@ -57,52 +56,64 @@ public record Messages(int count, byte[] bytes) implements Encodable {
             rest = ByteBuffer.wrap(messages.bytes);
         }
 
-        /** Returns a copy of the next message. Call it at most {@link Messages#count} times. */
-        public byte[] next() {
+        /** Moves past the next message and returns its length. Call it at most {@link Messages#count} times. */
+        public int next() {
             int length = isSingle ? rest.remaining() : (int) Wire.varint(rest);
-            int start = rest.position();
-            rest.position(start + length);
-            return Arrays.copyOfRange(rest.array(), start, start + length);
+            rest.position(rest.position() + length);
+            return length;
+        }
+
+        /** Returns the index at which the last message that was passed ends. */
+        public int end() {
+            return rest.position();
         }
     }
 
     /** Collects copies of messages until the batch is full. */
     public static final class Builder {
-        private static final int GROWTH = 8; // few steps, because each one copies
+        private static final int MIN_BUFFER_BYTES = 1_024;
 
         private final byte[] first;
-        private @Nullable ByteBuffer buffer; // null while there is only one
+        private ByteBuffer buffer; // unused while there is only one
         private int count = 1;
 
-        /** Starts a batch with a message of any size. */
-        public Builder(byte[] first) {
+        /**
+         * Starts a batch with a message of any size.
+         *
+         * @param spare the {@link #buffer} of an earlier builder, or an empty array. Memory that is still in the
+         *     processor's cache is several times cheaper than new memory
+         */
+        public Builder(byte[] first, byte[] spare) {
             this.first = first.clone();
+            buffer = ByteBuffer.wrap(spare);
         }
 
         /** Adds a message, unless it does not fit. */
         public boolean add(byte[] message) {
-            int usedBytes = buffer == null ? MAX_LENGTH_BYTES + first.length : buffer.position();
+            int usedBytes = count == 1 ? MAX_LENGTH_BYTES + first.length : buffer.position();
             long neededBytes = (long) usedBytes + MAX_LENGTH_BYTES + message.length;
             if (neededBytes > MAX_BATCH_BYTES) return false;
-            if (buffer == null || buffer.capacity() < neededBytes) {
-                ByteBuffer grown = ByteBuffer.allocate((int) Math.min(GROWTH * neededBytes, MAX_BATCH_BYTES));
-                if (buffer == null) put(grown, first);
-                else grown.put(buffer.flip());
-                buffer = grown;
-            }
-            put(buffer, message);
-            count++;
+            if (buffer.capacity() < neededBytes)
+                buffer = ByteBuffer.allocate(Math.clamp(2 * neededBytes, MIN_BUFFER_BYTES, MAX_BATCH_BYTES))
+                        .put(buffer.flip());
+            if (count++ == 1) put(first);
+            put(message);
             return true;
         }
 
-        private static void put(ByteBuffer to, byte[] message) {
-            Wire.putVarint(to, message.length);
-            to.put(message);
+        private void put(byte[] message) {
+            Wire.putVarint(buffer, message.length);
+            buffer.put(message);
         }
 
         /** Returns the messages added so far. */
         public Messages build() {
-            return new Messages(count, buffer == null ? first : Arrays.copyOf(buffer.array(), buffer.position()));
+            return new Messages(count, count == 1 ? first : Arrays.copyOf(buffer.array(), buffer.position()));
+        }
+
+        /** Returns its working memory, which is free after {@link #build}. */
+        public byte[] buffer() {
+            return buffer.array();
         }
     }
 }

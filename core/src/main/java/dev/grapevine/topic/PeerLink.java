@@ -66,6 +66,7 @@ final class PeerLink {
     }
 
     final Address address;
+    final long createdNanos;
     final List<LazyRange> lazyAnnouncements = new ArrayList<>(); // to be announced
     boolean lazyDeferred; // deferred once, because the peer may announce the same batches first
     long retryNanos = Long.MAX_VALUE; // when to ask for overdue acks
@@ -82,7 +83,8 @@ final class PeerLink {
     private long bytesInFlight;
     private long flowUntilNanos = Long.MIN_VALUE;
 
-    PeerLink(Address address) {
+    PeerLink(Address address, long nowNanos) {
+        createdNanos = nowNanos;
         this.address = address;
     }
 

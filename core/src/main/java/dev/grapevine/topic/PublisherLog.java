@@ -49,7 +49,7 @@ final class PublisherLog {
     /** The link to one neighbor in this publisher's tree. */
     static final class Link {
         final Address peer;
-        final ChildWindow window = new ChildWindow();
+        final NeighborWindow window = new NeighborWindow();
         boolean child; // eager push if true, otherwise lazy announcements
         boolean unannounced = true; // nothing was announced yet
         int hops = -1; // hop count of its newest lazy announcement
@@ -59,6 +59,10 @@ final class PublisherLog {
 
         Link(Address peer) {
             this.peer = peer;
+        }
+
+        long ackedUpTo() {
+            return contiguousUpTo;
         }
 
         /** Returns whether the neighbor has acked batches of this publisher. */
@@ -106,7 +110,8 @@ final class PublisherLog {
     long highest; // the highest number seen or skipped
     private long acked; // some peer has acked every batch up to this number
     private long highestReceived; // highest batch number received, as opposed to skipped
-    long lossReportedNanos = Long.MAX_VALUE; // when peers reported the loss of a batch number above the highest seen
+    private long highestAdvertised; // in an announcement or a watermark
+    long lossReportedNanos = Long.MAX_VALUE; // when peers reported the loss of a number above the highest seen
     long deliveredUpTo; // FIFO only: every batch up to this number was delivered or skipped
     long touchedNanos; // when the newest batch arrived
     final long sinceNanos; // older batches may have been delivered before this log was last evicted
@@ -202,6 +207,11 @@ final class PublisherLog {
             contiguous = outOfOrder.pollFirstEntry().getValue().end;
     }
 
+    /** Notes that a peer claims to have this batch. */
+    void onAdvertised(long number) {
+        highestAdvertised = Math.max(highestAdvertised, number);
+    }
+
     /**
      * Handles a newly published batch. If peers had reported a higher number as lost, that report was false and is
      * rolled back.
@@ -209,6 +219,9 @@ final class PublisherLog {
     void onPublished(Batch batch, long publishedNanos) {
         long number = batch.number();
         if (number <= highestReceived || number > contiguousUpTo() || publishedNanos <= lossReportedNanos) return;
+        // A push that was delayed on a slow link looks new too. So a report stands if the batches were also advertised,
+        // as far as forging that would hide no more than forged payloads could.
+        if (contiguousUpTo() <= Math.min(highestAdvertised, highestReceived + MAX_AHEAD)) return;
         contiguous = batch.start();
         highest = number - 1;
         deliveredUpTo = Math.min(deliveredUpTo, highest);
@@ -360,6 +373,7 @@ final class PublisherLog {
 
     /** Records the range that the peer announced. */
     void onAnnounced(Address peer, Available range) {
+        onAdvertised(range.number());
         Link link = linkOrNull(peer);
         if (link != null) link.announced = range;
     }

@@ -29,7 +29,7 @@ final class TopicContext {
     sealed interface Timer {
         record Retry(Address peer) implements Timer {}
 
-        /** Probes the children that hold a publisher back. */
+        /** Probes the neighbors that hold a publisher back. */
         record Probe(long publisher) implements Timer {}
 
         /** Reminds a member of publishers with messages since {@code sinceNanos}; repeats after {@code waitNanos}. */
@@ -132,7 +132,7 @@ final class TopicContext {
         PeerLink existing = peers.get(address);
         if (existing != null) return existing;
         setNoLater(Task.SWEEP, nowNanos + SWEEP_NANOS); // the sweep removes the link unless the peer is a neighbor
-        PeerLink link = new PeerLink(address);
+        PeerLink link = new PeerLink(address, nowNanos);
         peers.put(address, link);
         return link;
     }

@@ -221,7 +221,7 @@ public sealed interface TopicMessage extends Encodable {
         }
     }
 
-    /** Asks a child whose window is closed for an {@link Ack} with its limit, like TCP's zero-window probe. */
+    /** Asks a neighbor for an {@link Ack} with its limit, like TCP's zero-window probe. */
     record WindowProbe(long publisher) implements TopicMessage {
         @Override
         public WindowProbe visitBody(Fields f) {

@@ -49,6 +49,7 @@ class TopicProtocolTest {
     private static final PublisherId REMOTE = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
     private static final PublisherId LOCAL = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
     private static final long KEY = REMOTE.key();
+    private static final long INITIAL_LIMIT = Batches.end(1).offset() + (256 << 10); // of a neighbor yet to ack
     private static final long WINDOW = 1 << 20; // half of the retention
 
     /** A protocol context with a fixed time and member count. */
@@ -230,9 +231,8 @@ class TopicProtocolTest {
         assertThat(receive(B, payload(2, 0), 2 * MS))
                 .containsExactly(delivered(REMOTE, 2, B, 2 * MS), send(C, payload(2, 1)));
         assertThat(receive(D, payload(2, 4), 2 * MS)).containsExactly(send(D, new Prune(KEY)));
-        long initialLimitOfC = Batches.end(1).offset() + (256 << 10); // only the parent's ack covers the subtree
-        assertThat(tick(11 * MS))
-                .containsExactlyInAnyOrder(send(B, ack(KEY, 2, initialLimitOfC)), send(D, ack(KEY, 2)));
+        // Only the parent's ack includes the limits of the other neighbors.
+        assertThat(tick(11 * MS)).containsExactlyInAnyOrder(send(B, ack(KEY, 2, INITIAL_LIMIT)), send(D, ack(KEY, 2)));
     }
 
     @Test
@@ -267,7 +267,8 @@ class TopicProtocolTest {
     @Test
     void aSecondAnnouncementOfAPushedMessageIsAckedImmediately() {
         receive(B, payload(1, 0), 1);
-        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 1, 0), 2)).containsExactly(send(B, ack(KEY, 1)));
+        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 1, 0), 2))
+                .containsExactly(send(B, ack(KEY, 1, INITIAL_LIMIT)));
         assertThat(receive(B, announce(Urgency.ACK_NEEDED, 2, 0), 3))
                 .containsExactly(send(B, new Want(KEY, 2, 2, false)));
     }
@@ -428,10 +429,10 @@ class TopicProtocolTest {
     void aFlowIsAckedByAmountWithoutWaitingForTheTimer() {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 1; i <= 32; i++) effects.addAll(receive(B, payload(i, 0), 0));
-        assertThat(effects).contains(send(B, ack(KEY, 32)));
+        assertThat(effects).contains(send(B, ack(KEY, 32, INITIAL_LIMIT)));
         Batch large = Batch.after(Batches.end(32), Messages.of(new byte[PeerLink.WINDOW_BYTES / 4]), null);
         assertThat(receive(B, new Payload(KEY, null, 0, 0, false, large), 0))
-                .contains(new Effect.Send<>(B, ack(KEY, 33, large.end().offset() + WINDOW), true));
+                .contains(new Effect.Send<>(B, ack(KEY, 33, INITIAL_LIMIT), true));
     }
 
     @Test
@@ -470,6 +471,7 @@ class TopicProtocolTest {
         receive(B, new Want(LOCAL.key(), 1, 1, true), 0);
         publish(Guarantee.RELIABLE, new byte[256 << 10], 0);
         receive(B, ack(LOCAL.key(), 2, 0), 0);
+        for (Address peer : List.of(C, D)) receive(peer, ack(LOCAL.key(), 2), 0);
         assertThat(completions(publish(Guarantee.RELIABLE, BYTES, 0))).isZero();
     }
 
@@ -480,11 +482,20 @@ class TopicProtocolTest {
         while (batches.size() < 6) batches.add(Batch.after(batches.getLast().end(), two, null));
         for (int i : new int[] {0, 3}) receive(B, new Payload(KEY, REMOTE, 0, 0, false, batches.get(i)), 0);
         Gone gone = new Gone(REMOTE, batches.getLast().end(), 1_000, 0);
-        assertThat(receive(B, gone, 2_000 * MS))
+        assertThat(receive(B, gone, 4_000 * MS))
                 .as("the other neighbors are asked at once")
                 .contains(send(C, new Want(KEY, 2, 2, false)), send(D, new Want(KEY, 2, 2, false)));
-        receive(C, gone, 2_000 * MS);
-        assertThat(receive(D, gone, 2_000 * MS)).contains(lost(REMOTE, 3, 6), lost(REMOTE, 9, 12));
+        receive(C, gone, 4_000 * MS);
+        assertThat(receive(D, gone, 4_000 * MS)).contains(lost(REMOTE, 3, 6), lost(REMOTE, 9, 12));
+    }
+
+    @Test
+    void batchesThatMayStillBeOnTheirWayAreNotReportedAsLost() {
+        receive(B, payload(1, 0), 0);
+        for (Address peer : List.of(B, C, D))
+            assertThat(receive(peer, new Gone(REMOTE, Batches.end(9), 100, 0), 1_000 * MS))
+                    .noneMatch(Effect.Publish.class::isInstance);
+        assertThat(sequences(receive(B, payload(2, 0), 1_001 * MS))).containsExactly(2L);
     }
 
     @Test

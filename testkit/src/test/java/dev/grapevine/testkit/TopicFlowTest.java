@@ -121,6 +121,20 @@ class TopicFlowTest {
         awaitAll(cluster, subscribers, 8_000, Duration.ofSeconds(30));
     }
 
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aFlowMovesToTcpOnceItsLateConnectionIsOpen(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+        cluster.link(Link.LAN.latency(new Latency.Uniform(5_000_000, 5_000_001)));
+        cluster.runFor(Duration.ofSeconds(30)); // the connections of the join are closed
+        Fault lostSyn = cluster.dropTcp(0, 1);
+        new Publisher(cluster, 0, 500, 64 * KIB);
+        cluster.runFor(Duration.ofMillis(100));
+        lostSyn.heal();
+
+        awaitAll(cluster, subscribers, 500, CUT_OFF);
+        assertThat(cluster.host(0).traffic().streamBytesSent()).isGreaterThan(250L * 64 * KIB);
+    }
+
     @GrapevineTest(nodes = 3, seeds = 2)
     void aMessageNeverWaitsForOthers(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
@@ -137,7 +151,7 @@ class TopicFlowTest {
     void aPublisherThatWaitsForEachMessageGetsBatches(SimulatedCluster cluster) {
         List<String> received = new ArrayList<>();
         cluster.node(1).topic("t").subscribe(message -> received.add(message.sequence() + message.asString()));
-        Topic topic = cluster.node(0).topic("t");
+        Topic topic = cluster.node(0).topic("t").withGuarantee(Guarantee.FIFO);
         topic.publish("a").join();
         List<CompletableFuture<Topic.Publication>> next =
                 List.of(topic.publish("b"), topic.publish(""), topic.publish("d"));
@@ -203,7 +217,7 @@ class TopicFlowTest {
         assertThat(publisher.accepted).isEqualTo(10_000);
     }
 
-    @GrapevineTest(nodes = 12, seeds = 3)
+    @GrapevineTest(nodes = 12, seeds = 4)
     void aMemberThatPausesOrARelayThatDiesCostsNoMessage(SimulatedCluster cluster) {
         List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, SMALL_HEAP));
         new Publisher(cluster, 0, 10_000, KIB);
@@ -216,7 +230,8 @@ class TopicFlowTest {
         cluster.runFor(Duration.ofSeconds(2));
         cluster.resume(relay);
         cluster.runUntil(() -> subscribers.getFirst().received > 6_000, CUT_OFF);
-        cluster.powerOff(relay);
+        if (cluster.random().nextBoolean()) cluster.powerOff(relay);
+        else cluster.crash(relay); // detected at once, so nobody waits for it while its children are orphans
         subscribers.remove(relay);
         awaitAll(cluster, subscribers, 10_000, CUT_OFF.multipliedBy(2));
     }
@@ -233,9 +248,23 @@ class TopicFlowTest {
         Subscriber slow = subscribers.removeLast();
         new Publisher(cluster, 0, 1_500, 64 * KIB);
 
-        awaitAll(cluster, subscribers, 1_500, CUT_OFF.multipliedBy(2));
+        cluster.runFor(CUT_OFF.minusSeconds(1));
+        assertThat(slow.lost).isZero();
+        awaitAll(cluster, subscribers, 1_500, Duration.ofSeconds(3));
         cluster.eventually("all is accounted for", Duration.ofMinutes(2), () -> slow.received + slow.lost == 1_500);
         assertThat(slow.lost).isPositive();
+    }
+
+    /** With a partial view no tree is precomputed, so the flood starts while most members have no parent. */
+    @GrapevineTest(nodes = 12, seeds = 2)
+    void membersWithoutAParentAreWaitedForToo(SimulatedCluster cluster) {
+        cluster.settings(index ->
+                Grapevine.builder("node-" + index).heapBytes(SMALL_HEAP).partialView());
+        cluster.runFor(Duration.ofSeconds(20));
+        List<Subscriber> subscribers =
+                cluster.nodes().stream().map(Subscriber::new).toList();
+        new Publisher(cluster, 0, 300, 64 * KIB);
+        awaitAll(cluster, subscribers, 300, CUT_OFF);
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)

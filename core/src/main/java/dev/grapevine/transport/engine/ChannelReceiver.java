@@ -1,9 +1,9 @@
 package dev.grapevine.transport.engine;
 
-import java.util.ArrayDeque;
 import dev.grapevine.transport.engine.TransportMessage.Segment;
 import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +54,7 @@ final class ChannelReceiver {
             ByteBuffer frame = frames.next(ordered.element());
             if (frame != null) return frame;
         }
+        frames.trim();
         return null;
     }
 }

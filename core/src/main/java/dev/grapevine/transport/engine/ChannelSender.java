@@ -5,7 +5,9 @@ import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
 import dev.grapevine.wire.Encodable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -39,6 +41,8 @@ final class ChannelSender {
     private final Consumer<Segment> out;
     private final Deque<ByteBuffer> unsent = new ArrayDeque<>();
     private final Deque<InFlight> inFlight = new ArrayDeque<>();
+    private final List<Encodable> held = new ArrayList<>(); // for another way, once this one is idle
+    private long heldBytes;
     private long unsentBytes;
     private long nextSequence;
     private long transmissions;
@@ -80,6 +84,24 @@ final class ChannelSender {
     /** Returns when {@link #onTimeout} is due. */
     long retransmitNanos() {
         return retransmitNanos;
+    }
+
+    boolean hold(Encodable messages, long maxBytes) {
+        if (unsentBytes + heldBytes > maxBytes) return false;
+        held.add(messages);
+        heldBytes += messages.sizeBytes();
+        return true;
+    }
+
+    boolean isHolding() {
+        return !held.isEmpty();
+    }
+
+    List<Encodable> takeHeld() {
+        List<Encodable> taken = List.copyOf(held);
+        held.clear();
+        heldBytes = 0;
+        return taken;
     }
 
     /** Sends messages as one frame. */

@@ -10,6 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
@@ -27,12 +29,20 @@ final class Channels {
     private final Paths paths;
     private final PacketWriter writer;
     private final Inbox inbox;
+    private final BiPredicate<Address, Encodable> resend;
     private final Consumer<Address> onFailed;
     private final Map<Address, ChannelSender> senders = new HashMap<>(); // never iterated
     private final LinkedHashMap<Key, ChannelReceiver> receivers = new LinkedHashMap<>(); // least recently active first
     private final Timers<Address> timers = new Timers<>();
 
-    Channels(TransportContext context, Paths paths, PacketWriter writer, Inbox inbox, Consumer<Address> onFailed) {
+    Channels(
+            TransportContext context,
+            Paths paths,
+            PacketWriter writer,
+            Inbox inbox,
+            BiPredicate<Address, Encodable> resend,
+            Consumer<Address> onFailed) {
+        this.resend = resend;
         this.context = context;
         this.paths = paths;
         this.writer = writer;
@@ -46,6 +56,20 @@ final class Channels {
     boolean isBusy(Address peer) {
         ChannelSender sender = senders.get(peer);
         return sender != null && !sender.isIdle();
+    }
+
+    /**
+     * Holds messages back until the busy channel has delivered what it has, and then sends them anew. A steady
+     * flow would otherwise never return to TCP. Returns false if the backlog is full.
+     */
+    boolean holdUntilIdle(Address peer, Encodable messages) {
+        return Objects.requireNonNull(senders.get(peer)).hold(messages, context.maxQueuedBytes());
+    }
+
+    /** Returns whether later messages must be {@linkplain #holdUntilIdle held} too. */
+    boolean isHolding(Address peer) {
+        ChannelSender sender = senders.get(peer);
+        return sender != null && sender.isHolding();
     }
 
     /** Returns false if the backlog is full. */
@@ -76,6 +100,8 @@ final class Channels {
         if (sender == null) return;
         sender.onAck(ack, context.nowNanos);
         schedule(peer, sender);
+        if (sender.isIdle())
+            for (Encodable held : sender.takeHeld()) if (!resend.test(peer, held)) onFailed.accept(peer);
     }
 
     private long giveUpNanos(ChannelSender sender) {

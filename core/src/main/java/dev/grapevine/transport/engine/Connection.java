@@ -193,7 +193,7 @@ final class Connection implements Stream.Handler {
     @Override
     public void onBytes(Stream from) {
         stream = from;
-        if (from.frames.bufferedBytes() > 0) onData(); // a long packet is acked as it arrives
+        if (from.frames.hasPartialFrame()) onData(); // a long packet is acked as it arrives
         if (ackDueNanos != NEVER && from.receivedBytes - ackSentEnd >= ACK_EVERY_BYTES)
             streams.write(from, takeAck(from));
         schedule();

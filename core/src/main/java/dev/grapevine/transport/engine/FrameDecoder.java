@@ -1,9 +1,9 @@
 package dev.grapevine.transport.engine;
 
-import java.util.Arrays;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Splits a TCP stream into length-prefixed packets. */
@@ -30,7 +30,17 @@ public final class FrameDecoder {
         this.maxBytes = maxBytes;
     }
 
-    /** Returns the size of the internal buffer, which is 0 between frames. */
+    /** Returns whether a frame has begun and not ended. */
+    boolean hasPartialFrame() {
+        return size > 0;
+    }
+
+    /** Frees the internal buffer, unless it holds a part of a frame. Otherwise it is kept for the next one. */
+    void trim() {
+        if (size == 0) buffer = EMPTY;
+    }
+
+    /** Returns the size of the internal buffer. */
     int bufferedBytes() {
         return buffer.length;
     }
@@ -39,7 +49,7 @@ public final class FrameDecoder {
      * Consumes received bytes up to the end of the next packet. A packet that lies within the chunk is not copied. Memory
      * grows with the bytes received, never with a declared length.
      *
-     * @return the packet, valid as long as the chunk's bytes are; null if the chunk has ended first
+     * @return the packet, valid until the next call or change of the chunk; null if the chunk has ended first
      * @throws MalformedPacketException if a length is out of range; the stream must then be closed
      */
     public @Nullable ByteBuffer next(ByteBuffer chunk) {
@@ -52,10 +62,8 @@ public final class FrameDecoder {
         if (!fill(chunk, HEADER_BYTES)) return null;
         int length = checked(ByteBuffer.wrap(buffer).getInt());
         if (!fill(chunk, HEADER_BYTES + length)) return null;
-        ByteBuffer packet = ByteBuffer.wrap(buffer).slice(HEADER_BYTES, length);
-        buffer = EMPTY;
         size = 0;
-        return packet;
+        return ByteBuffer.wrap(buffer).slice(HEADER_BYTES, length);
     }
 
     private int checked(int length) {

@@ -34,6 +34,7 @@ final class Streams {
     private final Map<Long, Stream> streams = new LinkedHashMap<>();
     private final Set<Long> unauthenticated = new LinkedHashSet<>(); // oldest first
     private final List<Stream> finished = new ArrayList<>(); // to close after this input
+    private final Set<Stream> untrimmed = new LinkedHashSet<>(); // they keep their buffers until the next tick
     private long lastId;
     private int accepted;
 
@@ -91,12 +92,23 @@ final class Streams {
         Stream stream = get(id);
         if (stream == null) return;
         stream.receivedBytes += bytes.remaining();
+        if (!context.mayBuffer(bytes.remaining())) trimBuffers();
         context.addIncompleteBytes(-stream.frames.bufferedBytes());
         boolean isValid = receive(stream, bytes);
         if (!isValid) stream.frames = new FrameDecoder(0);
         context.addIncompleteBytes(stream.frames.bufferedBytes());
+        if (stream.frames.bufferedBytes() > 0) untrimmed.add(stream);
         if (!isValid) finish(id);
         else if (!unauthenticated.contains(id)) stream.handler.onBytes(stream);
+    }
+
+    private void trimBuffers() {
+        for (Stream stream : untrimmed) {
+            int before = stream.frames.bufferedBytes();
+            stream.frames.trim();
+            context.addIncompleteBytes(stream.frames.bufferedBytes() - before);
+        }
+        untrimmed.clear();
     }
 
     /** Handles received bytes. Returns false if the stream must be closed. */
@@ -175,6 +187,7 @@ final class Streams {
     }
 
     void tick() {
+        trimBuffers();
         for (Long due; (due = deadlines.pollDue(context.nowNanos)) != null; ) {
             Stream stream = get(due);
             if (stream == null) continue;
@@ -209,6 +222,7 @@ final class Streams {
         Stream stream = streams.remove(id);
         if (stream == null) return;
         if (stream.isAccepted()) accepted--;
+        untrimmed.remove(stream);
         context.addIncompleteBytes(-stream.frames.bufferedBytes());
         if (!stream.isClosed) end(stream, reason);
     }
