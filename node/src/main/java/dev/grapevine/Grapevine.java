@@ -786,7 +786,7 @@ public final class Grapevine implements AutoCloseable {
 
         /**
          * Sets how long {@link Grapevine#leave} and {@link Grapevine#close} wait for other members to confirm this node's
-         * acknowledged writes; the default is 20 seconds. State moves at {@link #stateBytesPerSecond}.
+         * acknowledged writes; the default is 20 seconds. A {@link #stateBytesPerSecond} slows that down.
          */
         public Builder drainTimeout(Duration timeout) {
             config.drainTimeout = positive("drainTimeout", timeout);
@@ -844,8 +844,8 @@ public final class Grapevine implements AutoCloseable {
         }
 
         /**
-         * Limits the average bandwidth of state replication; the default is 1 MiB per second. Small and recent entries have
-         * priority.
+         * Limits the average bandwidth of state replication, to protect a shared or metered link. By default only the
+         * network and the receivers set the pace. Small writes have priority, with up to half of the limit.
          *
          * @throws IllegalArgumentException if less than 1024
          */

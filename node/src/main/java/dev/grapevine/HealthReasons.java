@@ -38,7 +38,7 @@ final class HealthReasons {
                 Kind.STATE_LAGGING,
                 String.format(
                         Locale.ROOT,
-                        "replicated state was last known to be current %.1f s ago: check the network, the load of the hosts, and that writes do not exceed stateBytesPerSecond",
+                        "replicated state was last known to be current %.1f s ago: check the network, the load of the hosts, and that writes do not exceed stateBytesPerSecond if it is set",
                         stalenessNanos / 1e9));
     }
 

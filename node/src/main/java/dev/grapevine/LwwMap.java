@@ -57,7 +57,12 @@ public final class LwwMap {
         return replica.names(namespace);
     }
 
-    /** Sets the value of a key. */
+    /**
+     * Sets the value of a key.
+     *
+     * @return completes when the write is applied locally, which waits while other members cannot keep up; fails if a limit
+     *     is exceeded, such as that of the memory for waiting writes
+     */
     public CompletableFuture<WriteResult> put(String key, byte[] value) {
         return write(key, value);
     }

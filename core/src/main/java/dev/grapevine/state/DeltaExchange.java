@@ -58,7 +58,7 @@ final class DeltaExchange {
         if (backlog.isEmpty()) return true;
         DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes, false);
         if (!packer.packSmall(backlog)) return false;
-        for (Encoded delta : packer.packed()) {
+        for (Encoded delta : packer.finish(0)) {
             if (isGossip) replica.send(to, delta);
             else replica.sendBulk(to, delta, false);
         }

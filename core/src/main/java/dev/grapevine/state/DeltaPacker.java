@@ -5,7 +5,9 @@ import dev.grapevine.wire.Fields;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -26,8 +28,10 @@ final class DeltaPacker {
     private final boolean broadcast;
     private final List<Encoded> packed = new ArrayList<>();
     private final Set<StateKey> sent = new HashSet<>(); // keys with several origins are sent once per message
+    private final Map<Long, Long> reachedVersions = new LinkedHashMap<>();
     private Fields out = Fields.growingWriter();
     private boolean isEmpty = true; // the current message has no items
+    private boolean isTruncated;
     private long remainingBytes;
 
     /** An origin whose updates above {@code from} a peer lacks. */
@@ -52,27 +56,35 @@ final class DeltaPacker {
 
     /** Packs a backlog and returns whether it fits a few messages. If not, they should not be sent. */
     boolean packSmall(List<Backlog> backlog) {
-        return pack(backlog, (long) MAX_DATAGRAMS * messageBytes, 0);
+        return pack(backlog, (long) MAX_DATAGRAMS * messageBytes);
     }
 
     /**
-     * Packs messages for a peer. The last one says whether there is more.
+     * Packs updates for a peer.
      *
      * @param budgetBytes maximum total size; at least one update is always packed
-     * @param pullId see {@link StateMessage.Delta#pullId}
      * @return whether everything fit
      */
-    boolean pack(List<Backlog> backlog, long budgetBytes, int pullId) {
+    boolean pack(List<Backlog> backlog, long budgetBytes) {
         List<Backlog> deepestFirst = new ArrayList<>(backlog);
         deepestFirst.sort(Comparator.comparingInt(next -> -next.pending()));
         remainingBytes = budgetBytes;
         for (Backlog next : deepestFirst) {
-            if (pack(next)) continue;
-            flush(true, pullId);
-            return false;
+            isTruncated = !pack(next);
+            if (isTruncated) break;
         }
-        flush(false, pullId);
-        return true;
+        return !isTruncated;
+    }
+
+    /** Returns the messages. The last one says whether there is more, and has this {@link StateMessage.Delta#pullId}. */
+    List<Encoded> finish(int pullId) {
+        flush(isTruncated, pullId);
+        return packed;
+    }
+
+    /** Returns the versions up to which the peer will have read, by origin hash. */
+    Map<Long, Long> reachedVersions() {
+        return reachedVersions;
     }
 
     private void begin() {
@@ -84,10 +96,6 @@ final class DeltaPacker {
         out.flag(true);
         log.origin.visitFields(out);
         out.varint(from, 0, Origin.MAX_VERSION);
-    }
-
-    List<Encoded> packed() {
-        return packed;
     }
 
     /** Packs what a peer lacks of one origin. Returns false if the budget was too small. */
@@ -139,6 +147,7 @@ final class DeltaPacker {
      */
     private void end(OriginLog log, long from, long last, int itemsUpToClock) {
         long to = Math.max(from, Math.min(last, log.maxVersion));
+        reachedVersions.put(log.origin.hash(), to);
         long requiredVersion = log.complete >= to && to >= log.requiredVersion ? 0 : log.requiredVersion;
         // A version that is not in the log was overwritten by a later one, which may lie anywhere after the truncation.
         if (last != Long.MAX_VALUE && itemsUpToClock < to - from)

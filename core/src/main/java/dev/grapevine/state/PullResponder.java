@@ -4,20 +4,23 @@ import dev.grapevine.core.Address;
 import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.StateMessage.Pull;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Answers the pulls of peers ({@link DeltaPuller}), in turn. A pull that finds nothing new in a stream is held (long
- * polling), so the next updates leave as soon as they are here.
+ * polling), so the next updates leave as soon as they are here. A reply is packed in steps: the peer applies one while this
+ * node packs the next, and other inputs get their turn in between.
  */
 final class PullResponder {
     private static final int MAX_WAITING = 256;
     private static final int HOLD_INTERVALS = 2;
-    private static final int MESSAGE_BYTES = 64 << 10;
+    private static final int STEP_BYTES = 64 << 10;
+    private static final int MAX_STEPS_PER_INPUT = 8;
 
-    /** @param pullId 0 for a request, which has no pull's guarantee of a reply */
+    /** A pull, or the rest of it. {@code pullId} is 0 for a gossip request, which gets one step at most. */
     private record Waiting(int pullId, int maxBytes, Map<Long, Long> versions, long untilNanos) {}
 
     private final StateReplica replica;
@@ -52,7 +55,7 @@ final class PullResponder {
         return awaitsBudget;
     }
 
-    /** Returns whether other bulk traffic may go first. It may once after each reply, and whenever no pull waits. */
+    /** Returns whether other bulk traffic may go first. It may once after each step, and whenever no pull waits. */
     boolean yieldTurn() {
         boolean yields = !awaitsBudget || hadTurn;
         hadTurn = false;
@@ -62,29 +65,29 @@ final class PullResponder {
     /** Answers the pulls that can be answered now. */
     void serve() {
         awaitsBudget = false;
-        long sentBytes = 0;
-        // Smaller replies would spend much of the budget on pulls.
-        long minBytes = (long) Math.min(replica.budget.capacity() / 2, PullWindow.MAX_BYTES);
-        for (Iterator<Map.Entry<Address, Waiting>> iterator = waiting.entrySet().iterator(); iterator.hasNext(); ) {
-            Map.Entry<Address, Waiting> next = iterator.next();
-            Waiting request = next.getValue();
+        if (waiting.isEmpty()) return;
+        int steps = 0;
+        // Smaller steps would spend much of the budget on headers.
+        long minBytes = (long) Math.min(replica.budget.capacity() / 2, STEP_BYTES);
+        for (Address peer : List.copyOf(waiting.keySet())) {
+            Waiting request = Objects.requireNonNull(waiting.get(peer));
             if (replica.nowNanos < request.untilNanos() && awaitsStream(request)) {
                 replica.scheduleServe(request.untilNanos());
                 continue;
             }
-            if (request.pullId() == 0 && replica.nowNanos > request.untilNanos() && iterator.hasNext()) {
-                iterator.remove(); // the peer has asked another one by now
+            if (request.pullId() == 0 && replica.nowNanos > request.untilNanos() && waiting.size() > 1) {
+                waiting.remove(peer); // the peer has asked another one by now
                 continue;
             }
             long available = replica.budget.available(replica.nowNanos);
             awaitsBudget = available < minBytes;
-            if (awaitsBudget || sentBytes >= PullWindow.MAX_BYTES) { // other inputs must get their turn
+            if (awaitsBudget || steps++ == MAX_STEPS_PER_INPUT) {
                 replica.scheduleServe(replica.budget.availableAtNanos(minBytes));
                 return;
             }
-            sentBytes += reply(next.getKey(), request, available);
+            waiting.remove(peer);
+            sendStep(peer, request, (int) Math.min(available, STEP_BYTES));
             hadTurn = true;
-            iterator.remove();
         }
     }
 
@@ -98,18 +101,19 @@ final class PullResponder {
         return hasStream;
     }
 
-    /** Returns the bytes sent. */
-    private long reply(Address to, Waiting request, long availableBytes) {
-        DeltaPacker packer = new DeltaPacker(replica.store, MESSAGE_BYTES, false);
-        packer.pack(
-                replica.deltas.backlog(to, request.versions()),
-                Math.min(availableBytes, request.maxBytes()),
-                request.pullId());
-        long bytes = 0;
-        for (Encoded delta : packer.packed()) {
-            replica.sendBulk(to, delta, true);
-            bytes += delta.bytes().length;
-        }
-        return bytes;
+    private void sendStep(Address to, Waiting request, int maxBytes) {
+        DeltaPacker packer = new DeltaPacker(replica.store, 2 * STEP_BYTES, false);
+        boolean fits =
+                packer.pack(replica.deltas.backlog(to, request.versions()), Math.min(maxBytes, request.maxBytes()));
+        Map<Long, Long> versions = new LinkedHashMap<>(request.versions());
+        packer.reachedVersions().forEach((origin, version) -> versions.merge(origin, version, Math::max));
+        boolean isLast = fits
+                || request.maxBytes() <= maxBytes
+                || request.pullId() == 0
+                || versions.equals(request.versions()); // only updates that arrived out of order are left
+        for (Encoded delta : packer.finish(isLast ? request.pullId() : 0)) replica.sendBulk(to, delta, true);
+        if (isLast) return;
+        waiting.put(to, new Waiting(request.pullId(), request.maxBytes() - maxBytes, versions, replica.nowNanos));
+        replica.scheduleServe(replica.nowNanos);
     }
 }

@@ -75,7 +75,7 @@ final class WriteSpreader {
             if (wasStreaming) return false;
             DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes - BROADCAST_HEADER_BYTES, true);
             if (packer.packSmall(List.of(new Backlog(log, log.broadcastUpTo))))
-                return mayBroadcast && broadcast(packer.packed());
+                return mayBroadcast && broadcast(packer.finish(0));
         }
         streamsUntilNanos[index(origin)] = replica.nowNanos + replica.settings.intervalNanos();
         if (wasStreaming) return false;

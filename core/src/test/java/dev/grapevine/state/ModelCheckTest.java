@@ -229,8 +229,8 @@ class ModelCheckTest {
         if (backlogs.isEmpty()) return List.of();
         List<Delta> decoded = new ArrayList<>(); // encoded and decoded, which strips the bytes of large values
         DeltaPacker packer = new DeltaPacker(from, messageBytes, false);
-        packer.pack(backlogs, budgetBytes, 0);
-        for (StateMessage.Encoded encoded : packer.packed())
+        packer.pack(backlogs, budgetBytes);
+        for (StateMessage.Encoded encoded : packer.finish(0))
             decoded.add((Delta) StateMessage.decode(ByteBuffer.wrap(encoded.bytes())));
         return decoded;
     }

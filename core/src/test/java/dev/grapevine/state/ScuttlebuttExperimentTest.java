@@ -48,7 +48,7 @@ class ScuttlebuttExperimentTest {
                                         node, "k" + cluster.random().nextInt(KEYS)),
                                 new byte[8]);
                 cluster.runFor(SECOND / 10);
-                // Flow control queues writes, and queued writes to one key are coalesced.
+                // Backpressure may delay writes.
                 for (; processedUpdates < cluster.updates.size(); processedUpdates++) {
                     LocalWrite update = cluster.updates.get(processedUpdates);
                     int owner = owners.getOrDefault(update.origin(), 0);
