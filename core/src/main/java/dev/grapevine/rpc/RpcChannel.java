@@ -206,6 +206,12 @@ final class RpcChannel {
         backoffUntilNanos = retry ? nowNanos + backoffNanos : Long.MAX_VALUE;
     }
 
+    /** Changes the peer's address. Reliable frames are sent again, because their loss would be reported for the old one. */
+    void moveTo(Address next) {
+        if (isReliable && !next.equals(address)) retransmitReliably();
+        address = next;
+    }
+
     /** Stops sending. */
     void close() {
         timers.remove(alarm);

@@ -334,7 +334,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         if (channel == null || !channel.peerSession.matches(remoteSession))
             channel = openChannel(peer, remoteSession, from, context, effects);
         channel.peerSession = remoteSession;
-        channel.address = from;
+        // A connection that was opened before a dual-stack member swapped its addresses still names the other one.
+        channel.moveTo(member != null && member.hasAddress(from) ? member.address() : from);
         if (!message.to().matches(channel.session)) { // tells the peer our new session
             channel.sendAck(effects);
             return;
@@ -377,7 +378,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         } else if (!member.isLive()) {
             failAll(channel, RpcStatus.MEMBER_GONE, context, effects);
         } else {
-            channel.address = member.address();
+            channel.moveTo(member.address());
             channel.resume();
             channel.flush(context, effects);
         }

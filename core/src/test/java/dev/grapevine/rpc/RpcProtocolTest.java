@@ -72,6 +72,17 @@ class RpcProtocolTest {
     }
 
     @Test
+    void framesThatAreLostWhileThePeerChangesItsAddressAreRetransmitted() {
+        startEchoNodes();
+        var reply = net.submit(0, request(1, "x".repeat(5_000)));
+        net.breakStream(0, 1); // reported for an address that is not the channel's at that moment
+        net.changePort(1, 7_999);
+        net.run(3 * SECOND);
+        assertThat(reply.isDone()).isTrue();
+        assertThat(describe(reply)).startsWith("OK x");
+    }
+
+    @Test
     void aNodeCallsItselfWithoutAMessage() {
         startEchoNodes();
         assertThat(describe(net.submit(0, request(0, "me")))).isEqualTo("OK me");
