@@ -75,7 +75,7 @@ final class PublishBuffer {
     CompletableFuture<Topic.Publication> publish(byte[] message) {
         Pending large = message.length > TopicMessage.MAX_BYTES ? largeBatch(message) : null;
         CompletableFuture<Topic.Publication> result = driver.promise();
-        long bytes = message.length + LENGTH_BYTES;
+        long bytes = (long) message.length + LENGTH_BYTES;
         synchronized (this) {
             if (isRetired) return null;
             Pending batch;

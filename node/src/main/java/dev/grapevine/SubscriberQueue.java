@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * sent. It drops batches only if they go on regardless. Thread-safe.
  */
 final class SubscriberQueue implements ListenerRegistry.Queue {
-    private static final int BATCH_OVERHEAD_BYTES = 256; // as much as flow control counts
+    private static final long BATCH_OVERHEAD_BYTES = 256; // as much as flow control counts
     private static final int HYSTERESIS_BYTES = 256 << 10;
     private static final int MESSAGES_PER_TASK =
             4_096; // then other listeners get a turn on an executor with few threads

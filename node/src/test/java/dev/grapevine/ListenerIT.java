@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +23,20 @@ import org.junit.jupiter.api.Timeout;
 /** Listeners that block, throw or call back into the node affect neither the node nor other listeners. */
 @Timeout(60)
 class ListenerIT {
+    @Test
+    void aSubscriberThatThrowsGetsTheRestOfItsBatch() throws Exception {
+        try (Grapevine a = local("a").start()) {
+            CountDownLatch received = new CountDownLatch(1_000);
+            Topic topic = a.topic("t");
+            topic.subscribe(message -> {
+                received.countDown();
+                if (message.sequence() == 500) throw new IllegalStateException("expected by this test");
+            });
+            for (int i = 0; i < 1_000; i++) topic.publish("m");
+            assertThat(received.await(20, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
     @Test
     void aBlockedSubscriberDelaysNoServiceListener() throws Exception {
         try (Grapevine a = local("a").start()) {

@@ -43,7 +43,7 @@ public record Batch(
 
     /** Returns how much of the flow-control window it takes. */
     long weight() {
-        return OVERHEAD_BYTES + (content == null ? inlineBytes() : content.sizeBytes());
+        return (long) OVERHEAD_BYTES + (content == null ? inlineBytes() : content.sizeBytes());
     }
 
     @Override

@@ -70,7 +70,9 @@ final class TopicWorkload implements Workload {
             for (int i = 0; i < 8; i++) publish(instance, BRIEF, 700_000);
         }
         if (cluster.random.nextBoolean()) return;
-        publish(instance, cluster.pick(TOPICS), cluster.random.nextInt(15) == 0 ? 20_000 : 0);
+        String topic = cluster.pick(TOPICS);
+        int count = cluster.random.nextInt(6) == 0 ? 4 : 1; // several at once share a batch
+        for (int i = 0; i < count; i++) publish(instance, topic, cluster.random.nextInt(15) == 0 ? 20_000 : 0);
     }
 
     @Override

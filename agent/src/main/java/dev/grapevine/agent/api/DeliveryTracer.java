@@ -6,6 +6,7 @@ import dev.grapevine.agent.http.Json;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
+import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicEvent.Delivered;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -39,7 +40,21 @@ final class DeliveryTracer {
     /** The RPC response; {@code from} is empty at the publisher. The component names are its JSON keys. */
     private record Arrival(String from, int hops, long agoNanos) {}
 
-    private record Receipt(MessageId id, @Nullable Address sender, int hops, long atNanos) {}
+    /** The arrival of a batch, without its payload. */
+    private record Receipt(
+            PublisherId publisher,
+            long first,
+            long last,
+            @Nullable Address sender,
+            int hops,
+            long atNanos) {
+        boolean contains(MessageId id) {
+            return publisher.topic().equals(id.topic())
+                    && publisher.origin().equals(id.origin())
+                    && first <= id.sequence()
+                    && id.sequence() <= last;
+        }
+    }
 
     private final Grapevine node;
     private final ArrayDeque<Receipt> recent = new ArrayDeque<>(); // guarded by itself
@@ -52,10 +67,14 @@ final class DeliveryTracer {
 
     private void onEvent(Event event) {
         if (!(event instanceof Delivered delivered)) return;
-        MessageId id = new MessageId(
-                delivered.publisher().topic(), delivered.publisher().origin(), delivered.sequence());
         synchronized (recent) {
-            recent.add(new Receipt(id, delivered.from(), delivered.hops(), delivered.atNanos()));
+            recent.add(new Receipt(
+                    delivered.publisher(),
+                    delivered.firstSequence(),
+                    delivered.lastSequence(),
+                    delivered.from(),
+                    delivered.hops(),
+                    delivered.atNanos()));
             if (recent.size() > MAX_RECENT) recent.remove();
         }
     }
@@ -64,7 +83,7 @@ final class DeliveryTracer {
         MessageId id = Json.read(request.bytes(), MessageId.class);
         Optional<Receipt> match;
         synchronized (recent) {
-            match = recent.stream().filter(receipt -> receipt.id().equals(id)).findFirst();
+            match = recent.stream().filter(receipt -> receipt.contains(id)).findFirst();
         }
         match.ifPresent(receipt -> request.respond(Json.write(new Arrival(
                 receipt.hops() == 0 ? "" : memberName(receipt.sender()),
