@@ -62,6 +62,23 @@ class ReplicatedStateIT {
     }
 
     @Test
+    void writesOfOneBatchKeepTheirOrderAndNeitherFailNorBlockEachOther() throws Exception {
+        LwwMap map = a.state().lwwMap("x");
+        Field driver = Grapevine.class.getDeclaredField("driver");
+        driver.setAccessible(true);
+        // On the event loop, so that it cannot take the batch in between.
+        List<CompletableFuture<?>> results = ((Driver) driver.get(a)).read(() -> {
+            CompletableFuture<WriteResult> first = map.put("k", "1");
+            CompletableFuture<WriteResult> invalid = a.state().counter("c").add(Long.MIN_VALUE);
+            CompletableFuture<WriteResult> last = map.put("k", "2");
+            return List.of(first.thenRun(last::join), invalid);
+        });
+        results.getFirst().get(20, TimeUnit.SECONDS);
+        assertThatThrownBy(results.getLast()::join).hasMessageContaining("counter delta must be at most");
+        assertThat(map.getString("k")).contains("2");
+    }
+
+    @Test
     void readsDoNotNeedTheEventLoop() throws Exception {
         ReplicatedState state = a.state();
         CompletableFuture.allOf(

@@ -21,7 +21,7 @@ final class DeltaPuller {
     private static final int MAX_SOURCES = 32;
     private static final int MAX_ORIGINS = 4096; // per source
     private static final int TIMEOUT_INTERVALS = 5;
-    private static final int MAX_BACKOFF_SHIFT = 4;
+    private static final int MAX_BACKOFF_SHIFT = 2;
 
     /** A peer that this node pulls from. Exactly one pull is outstanding. */
     private final class Source {
@@ -115,8 +115,11 @@ final class DeltaPuller {
     void onDelta(Address from, Delta delta) {
         Source source = sources.get(from);
         if (source == null) return;
-        restartTimeout(from, source);
-        if (delta.pullId() != source.pullId) return;
+        if (delta.pullId() != source.pullId) {
+            if (delta.more())
+                restartTimeout(from, source); // a step of the reply; gossip does not show that it will come
+            return;
+        }
         backoffShift = 0;
         source.lastReplyNanos = replica.nowNanos - source.sentNanos;
         if (delta.more()) source.window.onReply(source.window.bytes(), source.lastReplyNanos);

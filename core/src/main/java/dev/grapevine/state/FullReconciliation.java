@@ -37,6 +37,7 @@ final class FullReconciliation {
     private static final int BATCH_BYTES = 32 << 10;
     private static final int MAX_CHANGED_KEYS = 4096; // keys that may change on either side during a session
     private static final int MAX_RESPONDER_SESSIONS = 64;
+    private static final int MAX_MESSAGES_PER_INPUT = 8;
     private static final int MAX_BACKOFF_SHIFT = 6;
     private static final int MAX_TIMEOUT_SHIFT = 3;
 
@@ -329,19 +330,19 @@ final class FullReconciliation {
         session.heardNanos = replica.nowNanos;
     }
 
-    /** Sends as much as the peers and the budget allow now. Sessions take turns, so that none times out behind another. */
+    /** Sends what the peers and the budget allow, in steps. Sessions take turns, so that none times out behind another. */
     void respond() {
         responderSessions
                 .values()
                 .removeIf(session -> replica.nowNanos - session.heardNanos > timeoutNanos << MAX_TIMEOUT_SHIFT + 1);
-        for (boolean hasSent = !responderSessions.isEmpty(); hasSent; ) {
-            hasSent = false;
-            for (SessionKey key : List.copyOf(responderSessions.keySet())) {
-                ResponderSession session = responderSessions.get(key);
-                if (session == null || !respondOnce(key, session)) continue;
-                responderSessions.putLast(key, session);
-                hasSent = true;
-            }
+        if (responderSessions.isEmpty()) return;
+        int messages = 0;
+        for (SessionKey key : List.copyOf(responderSessions.keySet())) {
+            ResponderSession session = responderSessions.get(key);
+            if (session == null || !respondOnce(key, session)) continue;
+            responderSessions.putLast(key, session);
+            replica.scheduleServe(replica.nowNanos); // the peer applies this message while the next one is built
+            if (++messages == MAX_MESSAGES_PER_INPUT) return;
         }
     }
 

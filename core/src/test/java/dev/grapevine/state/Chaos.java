@@ -33,6 +33,17 @@ final class Chaos {
         if (write.version() > 0) cluster.awaitReplication(node, write, random.nextInt(3) - 1);
     }
 
+    /** Makes a random live node write so much at once that its peers have to pull it. */
+    private static void burst(StateCluster cluster) {
+        int node = cluster.random().nextInt(cluster.nodes.length);
+        for (int i = 0; i < 50 && cluster.up[node]; i++) {
+            StateKey key = key(cluster, node, 12);
+            byte[] value = new byte[Value.INLINE_BYTES];
+            cluster.random().nextBytes(value);
+            cluster.write(node, key, cluster.random().nextInt(8) == 0 ? null : value, null);
+        }
+    }
+
     private static StateKey key(StateCluster cluster, int node, int keys) {
         String name = "k" + cluster.random().nextInt(keys);
         return switch (cluster.random().nextInt(3)) {
@@ -59,6 +70,10 @@ final class Chaos {
 
     /** Runs {@code rounds} rounds with faults, then runs without faults until all nodes converge. */
     static StateCluster run(int nodes, long seed, int rounds) {
+        return run(nodes, seed, rounds, false);
+    }
+
+    static StateCluster run(int nodes, long seed, int rounds, boolean hasBursts) {
         StateSettings settings = StateCluster.settings(INTERVAL, seed % 3 == 0 ? 20_000 : 1 << 20);
         int spareOrigins = (int) (seed % 3); // prune version vectors early, so that it happens often
         StateCluster cluster = new StateCluster(
@@ -75,6 +90,7 @@ final class Chaos {
         for (int i = 0; i < nodes; i++) disks.add(Stores.snapshot(new StateStore()));
         for (int round = 0; round < rounds; round++) {
             for (int i = random.nextInt(4); i > 0; i--) write(cluster, 4);
+            if (hasBursts && random.nextInt(3) == 0) burst(cluster);
             switch (random.nextInt(30)) {
                 case 0 -> cluster.partition(0, 1);
                 case 1 -> cluster.partition(0, 0, 1, 2);

@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.Protocol.Input;
 import java.nio.charset.StandardCharsets;
@@ -520,6 +521,34 @@ class StateClusterTest {
                     .isLessThan(maxBytesPerSecond);
             assertThat(cluster.isConverged()).as("converged").isTrue();
         });
+    }
+
+    @Test
+    void noDeletedKeyIsResurrectedWhileStreamsAreInterrupted() {
+        TestRuns.forEachSeed(
+                10,
+                500,
+                seed -> assertThat(Chaos.run(6, seed, 30, true).isConverged())
+                        .as("converged")
+                        .isTrue());
+    }
+
+    @Test
+    void aPullThatIsNeverAnsweredEndsAlthoughItsPeerKeepsGossiping() {
+        StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL), 1);
+        long origin = cluster.nodes[1].sharedOrigin().hash();
+        Address peer = StateCluster.address(1);
+        cluster.partition(0, 1); // the pull is lost
+        cluster.inject(
+                0,
+                new Input.Received<>(
+                        peer, new StateMessage.Offer(List.of(new StateMessage.OriginVersion(origin, 9, 0)), false)));
+        assertThat(cluster.nodes[0].puller.isPulling(origin)).isTrue();
+        for (int i = 0; i < 6; i++) {
+            cluster.inject(0, new Input.Received<>(peer, new StateMessage.Delta(List.of(), false)));
+            cluster.runFor(INTERVAL);
+        }
+        assertThat(cluster.nodes[0].puller.isPulling(origin)).isFalse();
     }
 
     @Test
