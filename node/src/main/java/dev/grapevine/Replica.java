@@ -29,15 +29,20 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
 
     /** Returns the store. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
     StateStore store() {
-        driver.checkCaller();
+        beforeRead();
         return machine.store();
+    }
+
+    private void beforeRead() {
+        driver.checkCaller();
+        writes.awaitOwnWrites();
     }
 
     /** Returns a function from a name to its winning value, in a node's state or in a collection. */
     Function<String, Optional<byte[]>> reader(String node, String namespace) {
         Function<String, byte @Nullable []> values = machine.store().latestValues(node, namespace);
         return name -> {
-            driver.checkCaller();
+            beforeRead();
             return Optional.ofNullable(values.apply(name));
         };
     }

@@ -17,10 +17,11 @@ import org.jspecify.annotations.Nullable;
  * node.state().lwwMap("config").put("mode", "blue").join().replicatedToAll().join();
  * }</pre>
  *
- * <p><b>Reads</b> run on the caller's thread, take no lock, and neither wait for the node nor delay it.
+ * <p><b>Reads</b> run on the caller's thread, take no lock and do not delay the node. Only the first read of a thread
+ * whose writes may be unfinished waits for the node, so that it usually sees them.
  * <ul>
  * <li>A read sees every write of this node whose future has completed, and a read in a listener sees that listener's
- *     change, or something later. A write whose future has not completed may not be visible yet, even to its writer.
+ *     change, or something later. A write that waits for flow control is not visible yet, even to its writer.
  * <li>A read of one key is atomic, and never returns an older state of it than a read before it did.
  * <li>A read of many keys is <em>weakly consistent</em>, like an iterator of {@link
  *     java.util.concurrent.ConcurrentHashMap}: it has each key as it was at some moment during the call. There are no

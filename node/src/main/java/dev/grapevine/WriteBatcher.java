@@ -33,9 +33,11 @@ final class WriteBatcher {
     private final Driver driver;
     private final StateSettings settings;
 
+    private final ThreadLocal<Boolean> hasWritten = ThreadLocal.withInitial(() -> false); // since its last wait
+
     // Guarded by this, as are the batches until they are taken.
     private @Nullable Batch newest;
-    private long pendingBytes;
+    private volatile long pendingBytes; // also read without the lock
 
     WriteBatcher(Driver driver, StateSettings settings) {
         this.driver = driver;
@@ -50,6 +52,7 @@ final class WriteBatcher {
         }
         Batch batch = newest != null && newest.accepts(update) ? newest : new Batch();
         newest = batch;
+        hasWritten.set(true);
         batch.updates.add(update);
         batch.results.add(result);
         batch.bytes += update.queuedBytes();
@@ -57,6 +60,13 @@ final class WriteBatcher {
         if (batch.updates.size() == 1)
             driver.commandLazily(() -> take(batch)).whenComplete((outcome, error) -> complete(batch, outcome, error));
         return result;
+    }
+
+    /** Lets the event loop take the calling thread's writes, so that it can read them without having waited for them. */
+    void awaitOwnWrites() {
+        if (pendingBytes == 0 || !hasWritten.get()) return;
+        hasWritten.set(false);
+        driver.read(() -> true);
     }
 
     @SuppressWarnings("ReferenceEquality") // batches have identity

@@ -79,6 +79,21 @@ class ReplicatedStateIT {
     }
 
     @Test
+    void aThreadReadsItsOwnWriteWithoutWaitingForItsFuture() {
+        LwwMap map = a.state().lwwMap("own");
+        for (int i = 0; i < 200; i++) {
+            map.put("k", "v" + i);
+            assertThat(map.getString("k")).contains("v" + i);
+        }
+    }
+
+    @Test
+    void aKeyThatPeersCouldNotDecodeIsRejected() {
+        assertThatThrownBy(a.state().lwwMap("m").put("half \uD83D", "v")::join)
+                .hasMessageContaining("unpaired surrogate");
+    }
+
+    @Test
     void readsDoNotNeedTheEventLoop() throws Exception {
         ReplicatedState state = a.state();
         CompletableFuture.allOf(

@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import dev.grapevine.state.StateCommand.Increment;
 import dev.grapevine.state.StateCommand.Update;
 import dev.grapevine.state.StateCommand.Write;
+import dev.grapevine.wire.Wire;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,6 +76,8 @@ final class WriteQueue {
         byte[] bytes = write.value();
         if (!key.isShared() && !key.owner().equals(replica.nodeStateOrigin.node()))
             throw new IllegalArgumentException("only " + key.owner() + " can change its own node state");
+        if (!Wire.isValidUnicode(key.name()) || !Wire.isValidUnicode(key.namespace()))
+            throw new IllegalArgumentException("key or collection name has an unpaired surrogate: " + key.name());
         if (bytes != null) checkLimits(key, bytes);
         VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
         Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;

@@ -35,8 +35,8 @@ class OverlaySimulationTest {
             public void performing(long atNanos, Host host, Effect effect) {
                 if (!(effect instanceof Effect.Publish(TopicEvent.Delivered delivered))) return;
                 BitSet sequences = received.get(host.index());
-                if (sequences.get((int) delivered.sequence())) duplicates++;
-                sequences.set((int) delivered.sequence());
+                if (sequences.get((int) delivered.firstSequence())) duplicates++;
+                sequences.set((int) delivered.firstSequence());
             }
         });
         for (int i = 0; i < nodes; i++) join();
