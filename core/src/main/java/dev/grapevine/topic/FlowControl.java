@@ -32,8 +32,7 @@ final class FlowControl {
     FlowControl(TopicContext context, LargeMessages largeMessages) {
         this.context = context;
         this.largeMessages = largeMessages;
-        // A subscriber's queue has half of queueBytes left when it pauses.
-        totalBytes = Math.min(context.settings.bufferBytes() / 2, context.settings.queueBytes() / 4);
+        totalBytes = context.settings.windowBytes();
     }
 
     // ---- this node
@@ -66,9 +65,10 @@ final class FlowControl {
             busyUntilNanos.putLast(log.key, context.nowNanos + TopicProtocol.CUT_OFF_NANOS);
             if (busyUntilNanos.size() > totalBytes / MIN_WINDOW_BYTES) busyUntilNanos.pollFirstEntry();
         }
+        long startOffset = Math.max(0, log.endOffset() - batch.weight());
         long initialBytes = Math.max(MIN_INITIAL_BYTES, windowBytes() / 8);
         for (PublisherLog.Link link : log.links(context.neighbors)) {
-            link.window.openIfNew(log.endOffset(), initialBytes);
+            link.window.openIfNew(startOffset, initialBytes);
             // A child's acks bring its limit unasked.
             if (!link.child && counts(log, link) && link.window.takeRefresh(log.endOffset()))
                 context.send(link.peer, new TopicMessage.WindowProbe(log.key));

@@ -65,8 +65,12 @@ final class LargeMessages implements ContentTransfer.Owner {
         Stored before = stored.remove(content.id());
         if (before == null) storedBytes += content.bytes().length;
         else untilNanos = Math.max(untilNanos, before.untilNanos());
-        for (Stored entry : List.copyOf(stored.values()))
+        long remainingBytes = storedBytes - content.bytes().length;
+        for (Stored entry : List.copyOf(stored.values())) {
+            if (remainingBytes <= context.settings.windowBytes()) break; // members may still lack the newest window
+            remainingBytes -= entry.content().bytes().length;
             if (storedBytes > maxBytes && !isNeeded(entry) || storedBytes > 2 * maxBytes) drop(entry);
+        }
         stored.put(content.id(), new Stored(content, context.nowNanos, untilNanos));
     }
 

@@ -31,7 +31,10 @@ final class PublishQueue {
         }
     }
 
-    private static final long MAX_CREDIT_BYTES = 512 << 10;
+    private record Grant(long bytes, long atNanos) {}
+
+    private static final long MAX_GRANTED_BYTES = 1 << 20;
+    private static final long GRANT_NANOS = 1_000_000_000L; // a topic that has been idle this long is not counted
     private static final int MAX_INQUIRIES = 1_024;
 
     private final TopicContext context;
@@ -45,6 +48,9 @@ final class PublishQueue {
     private final LinkedHashMap<PublisherId, ArrayDeque<Queued>> queued = new LinkedHashMap<>();
     // By publisher key: the batch at which the publisher wants a delivery report.
     private final LinkedHashMap<Long, Long> pendingInquiries = new LinkedHashMap<>();
+    private final LinkedHashMap<Long, Grant> grants = new LinkedHashMap<>(); // by publisher key, oldest first
+    private long grantedBytes;
+    private long lastLargePublisher;
 
     PublishQueue(
             TopicContext context,
@@ -95,9 +101,7 @@ final class PublishQueue {
             ArrayDeque<Queued> waiting = entry.getValue();
             TopicCommand.Publish publish = waiting.element().publish;
             LocalTopic topic = topic(entry.getKey(), publish);
-            boolean isReady = creditBytes(topic) > 0
-                    && (publish.large() == null
-                            || largeMessages.hasRoom(publish.messages().bytes().length));
+            boolean isReady = creditBytes(topic) > 0 && hasRoom(topic.log, publish);
             if (isReady) publishNow(topic, waiting.remove().command, publish);
             blocked = isReady ? 0 : blocked + 1;
             if (!waiting.isEmpty()) queued.put(entry.getKey(), waiting);
@@ -105,17 +109,43 @@ final class PublishQueue {
         if (!queued.isEmpty()) context.setIfUnset(Task.DRAIN, context.nowNanos + context.settings.ackDelayNanos());
     }
 
+    // Flow control protects the large messages of one reliable topic from each other, but not those of several.
+    private boolean hasRoom(PublisherLog log, TopicCommand.Publish publish) {
+        return publish.large() == null
+                || log.isReliable() && log.key == lastLargePublisher
+                || largeMessages.hasRoom(publish.messages().bytes().length);
+    }
+
+    /**
+     * Returns how much the application may accept without asking. That bypasses the links' windows, so a topic gets at
+     * most half of what the recent grants of the others have left of one budget.
+     */
+    private long grantCredit(LocalTopic topic) {
+        Grant replaced = grants.remove(topic.log.key);
+        if (replaced != null) grantedBytes -= replaced.bytes;
+        while (!grants.isEmpty() && context.nowNanos - grants.firstEntry().getValue().atNanos > GRANT_NANOS)
+            grantedBytes -= grants.pollFirstEntry().getValue().bytes;
+        long budgetBytes = Math.min(MAX_GRANTED_BYTES, context.settings.windowBytes() / 2);
+        long bytes = Math.clamp(creditBytes(topic), 0, (budgetBytes - grantedBytes) / 2);
+        if (bytes > 0) grants.put(topic.log.key, new Grant(bytes, context.nowNanos));
+        grantedBytes += bytes;
+        return bytes;
+    }
+
     private void publishNow(LocalTopic topic, long command, TopicCommand.Publish publish) {
         PublisherLog log = topic.log;
         Content large = publish.large();
-        if (large != null) largeMessages.store(large, context.nowNanos + log.publisher.windowNanos());
+        if (large != null) {
+            largeMessages.store(large, context.nowNanos + log.publisher.windowNanos());
+            lastLargePublisher = log.key;
+        }
         Batch batch = Batch.after(log.contiguous(), publish.messages(), large == null ? null : large.id());
         Address self = context.node().self().address();
         tree.precomputeTree(log);
         store.retain(log, new PublisherLog.Retained(batch, 0, self, true, context.nowNanos, context.nowNanos));
         context.published += publish.messages().count();
         tree.forward(log, batch.number(), null);
-        long creditBytes = Math.clamp(creditBytes(topic), 0, Math.min(MAX_CREDIT_BYTES, flow.windowBytes() / 4));
+        long creditBytes = grantCredit(topic);
         context.effects.add(
                 new Effect.Complete<>(command, new TopicCommand.Published(log.publisher, batch.end(), creditBytes)));
         store.deliver(log, batch.number());

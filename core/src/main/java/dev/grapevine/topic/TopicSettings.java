@@ -28,6 +28,14 @@ public record TopicSettings(
         return historyNanos - historyNanos / 8;
     }
 
+    /**
+     * Returns the flow-control window that all publishers share. It fits into the retention, and into the half of its
+     * queue that a subscriber has left when it pauses.
+     */
+    long windowBytes() {
+        return Math.min(bufferBytes / 2, queueBytes / 4);
+    }
+
     /** Returns how long acks are delayed for batching. */
     long ackDelayNanos() {
         return 5 * roundTripNanos;

@@ -49,7 +49,7 @@ class TopicProtocolTest {
     private static final PublisherId REMOTE = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
     private static final PublisherId LOCAL = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
     private static final long KEY = REMOTE.key();
-    private static final long INITIAL_LIMIT = Batches.end(1).offset() + (256 << 10); // of a neighbor yet to ack
+    private static final long INITIAL_LIMIT = 256 << 10; // of a neighbor yet to ack
     private static final long WINDOW = 1 << 20; // half of the retention
 
     /** A protocol context with a fixed time and member count. */

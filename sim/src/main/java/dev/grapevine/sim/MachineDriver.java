@@ -1,6 +1,5 @@
 package dev.grapevine.sim;
 
-import java.util.function.Supplier;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The simulator's driver: starts and stops machines, feeds them inputs one at a time, and performs their effects. */

@@ -302,7 +302,7 @@ class TransportTest {
         start();
         sendFor(1, 5_000, RELIABLE);
         simulation.pause(host(1));
-        CommandResult large = send(1, 5 << 20, RELIABLE); // one message may exceed the limit
+        CommandResult large = send(1, 9 << 20, RELIABLE); // one message may exceed the limit
         CommandResult refused = send(1, 1, RELIABLE);
         run(10_000);
         assertThat(List.of(large.result(), refused.result())).containsExactly(true, false);

@@ -61,8 +61,12 @@ class TopicFlowTest {
         private Duration longestWait = Duration.ZERO;
 
         Publisher(SimulatedCluster cluster, int node, int total, int bytes) {
+            this(cluster, cluster.node(node).topic("t"), total, bytes);
+        }
+
+        Publisher(SimulatedCluster cluster, Topic topic, int total, int bytes) {
             this.cluster = cluster;
-            this.topic = cluster.node(node).topic("t").withGuarantee(Guarantee.FIFO);
+            this.topic = topic.withGuarantee(Guarantee.FIFO);
             this.message = new byte[bytes];
             this.total = total;
             publish();
@@ -203,6 +207,23 @@ class TopicFlowTest {
             awaitAll(cluster, subscribers, 20_000, CUT_OFF);
             assertThat(slow.lost).isEqualTo(lost);
         }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void messagesLargerThanTheBuffersFollowEachOtherAtTheSpeedOfTheLink(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+        cluster.simulation().bandwidth(cluster.host(0), 8 << 20);
+        new Publisher(cluster, 0, 4, 5_000_000);
+        awaitAll(cluster, subscribers, 4, CUT_OFF);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void manyTopicsOfOneNodeDoNotEvictEachOthersUnsentMessages(SimulatedCluster cluster) {
+        subscribe(cluster, 128 << 20);
+        cluster.simulation().bandwidth(cluster.host(0), 8 << 20);
+        for (int i = 0; i < 40; i++) new Publisher(cluster, cluster.node(0).topic("t" + i), 100, 4 * KIB);
+        cluster.runFor(CUT_OFF);
+        assertThat(sum(cluster, "topic_messages_delivered")).isEqualTo(2 * 40 * 100);
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
