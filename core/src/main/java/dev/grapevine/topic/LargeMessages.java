@@ -27,10 +27,10 @@ final class LargeMessages implements ContentTransfer.Owner {
         }
     }
 
-    private record Stored(Content content, long sinceNanos, long untilNanos) {}
+    private record Stored(Content content, long usedNanos, long untilNanos) {}
 
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
-    private static final long GRACE_NANOS = 1_000_000_000L; // time for members to request newly published content
+    private static final long GRACE_NANOS = 1_000_000_000L; // time for a member to request content, or its next chunks
     private static final long MAX_SERVED_BYTES = 1 << 20; // per pass, so that other work is not delayed
 
     private final TopicContext context;
@@ -49,7 +49,9 @@ final class LargeMessages implements ContentTransfer.Owner {
     @Override
     public @Nullable Content content(ContentId id) {
         Stored entry = stored.get(id);
-        return entry == null ? null : entry.content();
+        if (entry == null) return null;
+        stored.put(id, new Stored(entry.content(), context.nowNanos, entry.untilNanos()));
+        return entry.content();
     }
 
     @Override
@@ -80,7 +82,7 @@ final class LargeMessages implements ContentTransfer.Owner {
     }
 
     private boolean isNeeded(Stored entry) {
-        return context.nowNanos - entry.sinceNanos() < GRACE_NANOS
+        return context.nowNanos - entry.usedNanos() < GRACE_NANOS
                 || fetching.containsKey(entry.content().id())
                 || transfers.isActive(entry.content().id());
     }
