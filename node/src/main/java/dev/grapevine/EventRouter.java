@@ -25,6 +25,7 @@ final class EventRouter implements MachineObserver {
     private @Nullable Consumer<? super Event> internalHandler; // guarded by this
     private volatile long version;
     private volatile int live;
+    private volatile long generation;
 
     /** @param store receives every event synchronously on the event loop, even without listeners */
     EventRouter(
@@ -73,6 +74,8 @@ final class EventRouter implements MachineObserver {
     public boolean afterInput() {
         long now = machine.membership().version();
         int alive = machine.membership().liveMembers();
+        long current = machine.membership().self().generation();
+        if (current != generation) generation = current;
         health.afterInput();
         if (logger != null) {
             logger.onPaths(health.degradedPaths());
@@ -86,6 +89,11 @@ final class EventRouter implements MachineObserver {
 
     HealthMonitor health() {
         return health;
+    }
+
+    /** Returns this node's generation as of the last input. */
+    long generation() {
+        return generation;
     }
 
     long version() {

@@ -107,10 +107,7 @@ public final class Grapevine implements AutoCloseable {
         RpcDispatcher handlers =
                 new RpcDispatcher(driver, rings, machine.settings().protocols().bufferBytes());
         this.topics = new TopicRegistry(
-                name,
-                driver,
-                router.health()::hasNameConflict,
-                machine.settings().protocols().bufferBytes());
+                name, driver, router, machine.settings().protocols().bufferBytes());
         this.gracefulLeave = new GracefulLeave(
                 name, driver, listeners, () -> rings.handOff().thenRun(topics::beforeDrain), config.drainTimeout);
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);

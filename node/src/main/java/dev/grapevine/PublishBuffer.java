@@ -58,6 +58,7 @@ final class PublishBuffer {
     private @Nullable Pending open; // the newest batch, while it can grow
     private Messages.@Nullable Builder builder; // of that batch
     private long creditBytes;
+    private long creditGeneration;
     private long nextSequence; // valid while there is credit
     private long onCreditBytes; // of the batches that the machine has not completed
     private long waitingBytes;
@@ -79,7 +80,7 @@ final class PublishBuffer {
         synchronized (this) {
             if (isRetired) return null;
             Pending batch;
-            if (bytes <= creditBytes && registry.acceptsMessages()) {
+            if (bytes <= creditBytes && creditGeneration == registry.generation() && registry.acceptsMessages()) {
                 batch = append(message, nextSequence);
                 creditBytes -= bytes;
                 onCreditBytes += bytes;
@@ -167,6 +168,7 @@ final class PublishBuffer {
             creditBytes = 0;
             if (outcome instanceof Published published && waitingBytes == 0) {
                 creditBytes = published.creditBytes() - onCreditBytes;
+                creditGeneration = registry.generation();
                 if (onCreditBytes == 0) nextSequence = published.end().sequence() + 1;
             }
             if (open != null && waitingBytes == open.bytes) flush();
@@ -188,7 +190,7 @@ final class PublishBuffer {
                 else waiter.completeExceptionally((Throwable) outcome);
             };
             // A dependent stage may block, even on a later message of the same batch.
-            if (following > 0 && waiter.getNumberOfDependents() > 0)
+            if (batch.waiters.size() > 1 && waiter.getNumberOfDependents() > 0)
                 driver.executor().execute(completion);
             else completion.run();
         }

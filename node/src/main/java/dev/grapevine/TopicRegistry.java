@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +22,7 @@ final class TopicRegistry {
 
     private final String node;
     private final Driver driver;
-    private final BooleanSupplier hasNameConflict;
+    private final EventRouter router;
     private final long bufferBytes;
     private final Map<PublisherId, PublishBuffer> buffers = new ConcurrentHashMap<>();
     private final AtomicLong waitingBytes = new AtomicLong();
@@ -34,10 +33,10 @@ final class TopicRegistry {
     private int purgeSize = MIN_PURGE_SIZE; // guarded by this
 
     /** @param bufferBytes the limit of one topic's waiting messages, and of one subscriber's queue */
-    TopicRegistry(String node, Driver driver, BooleanSupplier hasNameConflict, long bufferBytes) {
+    TopicRegistry(String node, Driver driver, EventRouter router, long bufferBytes) {
         this.node = node;
         this.driver = driver;
-        this.hasNameConflict = hasNameConflict;
+        this.router = router;
         this.bufferBytes = bufferBytes;
     }
 
@@ -70,7 +69,12 @@ final class TopicRegistry {
 
     /** Returns whether messages may be accepted on credit. If not, the machine rejects them and says why. */
     boolean acceptsMessages() {
-        return !isLeaving && !driver.closed().isDone() && !hasNameConflict.getAsBoolean();
+        return !isLeaving && !driver.closed().isDone() && !router.health().hasNameConflict();
+    }
+
+    /** Returns this node's generation. Credit ends with it, because a new one numbers its messages from 1. */
+    long generation() {
+        return router.generation();
     }
 
     /** Hands all messages to the machine, so that the drain that follows includes them. */

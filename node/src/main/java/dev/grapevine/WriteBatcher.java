@@ -84,7 +84,7 @@ final class WriteBatcher {
             CompletableFuture<WriteResult> result = batch.results.get(i);
             WriteOutcome own = outcome instanceof WriteOutcome.All(List<WriteOutcome> all) ? all.get(i) : null;
             // A dependent stage may block, even on a later write of the same batch.
-            boolean mayBlock = i < batch.results.size() - 1 && result.getNumberOfDependents() > 0;
+            boolean mayBlock = batch.results.size() > 1 && result.getNumberOfDependents() > 0;
             if (mayBlock) driver.executor().execute(() -> complete(result, own, error));
             else complete(result, own, error);
         }
