@@ -58,7 +58,9 @@ class DrainTest {
     @CsvSource({"20, true", "1, false"})
     void theLastMemberInSyncWaitsForANewcomerOrReportsIt(int timeoutSeconds, boolean isDrained) {
         try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
-            cluster.settings(i -> Grapevine.builder("node-" + i).drainTimeout(Duration.ofSeconds(timeoutSeconds)));
+            cluster.settings(i -> Grapevine.builder("node-" + i)
+                    .stateBytesPerSecond(1 << 20) // so that the newcomer needs five seconds
+                    .drainTimeout(Duration.ofSeconds(timeoutSeconds)));
             for (int i = 0; i < 5; i++) {
                 byte[] value = new byte[1 << 20];
                 cluster.random().nextBytes(value);
