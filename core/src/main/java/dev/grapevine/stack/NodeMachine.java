@@ -152,6 +152,7 @@ public final class NodeMachine implements Machine {
                 // A clone of this process must not reuse nonces.
                 if (clock.isDiscontinuity(epochMillis)) transport.renewNonces(epochMillis ^ nowNanos);
                 long jumpNanos = clock.update(epochMillis, nowNanos);
+                if (jumpNanos > 0) transport.onSuspend(jumpNanos);
                 if (jumpNanos != 0) protocols.onClockJump(jumpNanos, context);
                 membership.wallClock(epochMillis, nowNanos);
             }

@@ -2,7 +2,9 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import dev.grapevine.wire.Hash;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +16,18 @@ final class AddressIndex {
     private static final int MAX_FORMER = 1_024;
     private static final int[] STALE = {};
 
+    /**
+     * A replaced member stays listed until it is declared failed. If clock skew makes it look like the later one, its
+     * first missed probe corrects that.
+     */
+    private static final Comparator<Member> LIKELIER_OWNER = Comparator.comparing(Member::isLive)
+            .thenComparing(member -> member.status() == Status.ALIVE)
+            .thenComparingLong(Member::generation);
+
     private final MemberTable table;
     private final LinkedHashMap<Address, Integer> formerNameTags = new LinkedHashMap<>();
     private int[] slots = STALE; // row + 1 by hash slot; 0 is empty. Rebuilt on demand.
     private int entries;
-    private int liveMatches; // of the last lookup
 
     AddressIndex(MemberTable table) {
         this.table = table;
@@ -36,20 +45,15 @@ final class AddressIndex {
         if (formerNameTags.size() > MAX_FORMER) formerNameTags.pollFirstEntry();
     }
 
-    /** Returns the member with this address: a live one if possible, and of several the one that started last. */
+    /** Returns the member with this address: of several, the healthiest, and then the one that started last. */
     @Nullable
     Member memberAt(Address address) {
         if (slots.length == 0) rebuild();
         Member best = null;
-        liveMatches = 0;
         int mask = slots.length - 1;
         for (int i = slot(address); slots[i] != 0; i = i + 1 & mask) {
             Member member = table.member(slots[i] - 1);
-            if (!member.hasAddress(address) || member.equals(best)) continue;
-            if (member.isLive()) liveMatches++;
-            if (best == null
-                    || (member.isLive() == best.isLive() ? member.generation() > best.generation() : member.isLive()))
-                best = member;
+            if (member.hasAddress(address) && (best == null || LIKELIER_OWNER.compare(member, best) > 0)) best = member;
         }
         return best;
     }
@@ -57,8 +61,7 @@ final class AddressIndex {
     /** Returns the {@link Member#nameTag} of the member that has or last had this address; 0 if that is not known. */
     int nameTagAt(Address address) {
         Member member = memberAt(address);
-        if (member == null) return formerNameTags.getOrDefault(address, 0);
-        return liveMatches > 1 ? 0 : member.nameTag(); // one has replaced the other, and both are members
+        return member == null ? formerNameTags.getOrDefault(address, 0) : member.nameTag();
     }
 
     private void rebuild() {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -102,8 +103,56 @@ class AddressReuseTest {
         }
     }
 
+    @ParameterizedTest(name = "key: {0}, paused for {1} s, by a suspend: {2}")
+    @CsvSource({"false, 1, false", "false, 30, false", "false, 5, true", "true, 30, false"})
+    void repliesToPacketsThatWaitedThroughAPauseDoNotReachTheNextOwnerOfTheAddress(
+            boolean hasKey, int seconds, boolean isSuspend) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
+            cluster.settings(pods("orders", TransportMode.AUTO, hasKey));
+            Application orders = new Application("orders", cluster);
+            Application billing = new Application(
+                    "billing", cluster.startOtherCluster(3, pods("billing", TransportMode.AUTO, hasKey)));
+            workFor(5, orders, billing);
+
+            if (isSuspend) cluster.simulation().suspend(cluster.host(1));
+            else cluster.pause(1);
+            cluster.node(VICTIM).state().lwwMap("map").put("orders", "unread");
+            cluster.runFor(Duration.ofSeconds(seconds));
+            cluster.reuseAddress(VICTIM, billing.cluster);
+            cluster.runFor(Duration.ofSeconds(1));
+            cluster.resume(1);
+            workFor(30, orders, billing);
+
+            orders.assertUndisturbed();
+            billing.assertUndisturbed();
+        }
+    }
+
+    @ParameterizedTest(name = "{0}, key: {1}")
+    @CsvSource({"AUTO, false", "AUTO, true", "TCP, false", "TCP, true"})
+    void anAddressAtWhichTwoMembersAreStillListedIsProtectedToo(TransportMode transport, boolean hasKey) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
+            AtomicInteger starts = new AtomicInteger();
+            cluster.settings(i -> pods("orders", transport, hasKey).apply(starts.getAndIncrement()));
+            Application orders = new Application("orders", cluster);
+            Application billing =
+                    new Application("billing", cluster.startOtherCluster(3, pods("billing", transport, hasKey)));
+            workFor(5, orders, billing);
+
+            cluster.crash(VICTIM);
+            cluster.start(VICTIM);
+            cluster.runFor(Duration.ofMillis(100));
+            assertThat(cluster.node(0).members()).hasSize(NODES + 1);
+            cluster.reuseAddress(VICTIM, billing.cluster);
+            workFor(30, orders, billing);
+
+            orders.assertUndisturbed();
+            billing.assertUndisturbed();
+        }
+    }
+
     @Test
-    void aRestartedNodeDoesNotJoinStrangersAtTheAddressesInItsDataDirectory(@TempDir Path disks) {
+    void aRestartedNodeDoesNotJoinAnotherApplicationAtTheAddressesInItsDataDirectory(@TempDir Path disks) {
         try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
             cluster.settings(
                     i -> pods("orders", TransportMode.AUTO, true).apply(i).dataDirectory(disks.resolve("disk" + i)));

@@ -373,6 +373,11 @@ public final class Transport {
         if (changesPrimary) carriers.onKeyChanged();
     }
 
+    /** Handles a forward jump of the wall clock, which is all that shows of a host suspend. */
+    public void onSuspend(long suspendNanos) {
+        context.onPause(suspendNanos);
+    }
+
     /** Switches to new nonces, because this process may be the clone of another. */
     public void renewNonces(long entropy) {
         if (context.keyedEnvelope().isEncrypted()) context.keyedEnvelope().renewSalt(entropy);

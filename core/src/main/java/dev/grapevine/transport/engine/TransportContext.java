@@ -45,7 +45,8 @@ final class TransportContext {
     private final long maxIncompleteBytes;
     private long incompleteBytes;
     private long draws;
-    private long staleUntilNanos; // until then, datagrams may be ones that have waited through a long pause
+    private long staleUntilNanos; // until then, datagrams may be ones that have waited through a pause
+    private long natStaleUntilNanos; // the same for a pause that outlasts a NAT's flows
 
     long nowNanos;
     Effects effects = new Effects();
@@ -119,7 +120,13 @@ final class TransportContext {
     }
 
     void onPause(long pauseNanos) {
-        if (pauseNanos >= NAT_FLOW_NANOS) staleUntilNanos = nowNanos + timeoutNanos;
+        staleUntilNanos = nowNanos + timeoutNanos;
+        if (pauseNanos >= NAT_FLOW_NANOS) natStaleUntilNanos = staleUntilNanos;
+    }
+
+    /** Returns whether the datagram being handled may have waited through a pause, during which its sender died. */
+    boolean mayBeStale() {
+        return nowNanos < staleUntilNanos;
     }
 
     /**
@@ -128,7 +135,7 @@ final class TransportContext {
      * those.
      */
     boolean mayBeExpiredNatFlow(Address to) {
-        return nowNanos < staleUntilNanos && host.memberAt(to) == null;
+        return nowNanos < natStaleUntilNanos && host.memberAt(to) == null;
     }
 
     /** Returns the address under which the protocols know the sender of a datagram. */

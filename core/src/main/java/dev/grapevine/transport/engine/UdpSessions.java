@@ -412,7 +412,10 @@ final class UdpSessions {
     private void finishAndSend(
             Address to, ByteBuffer packet, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
         if (context.mayBeExpiredNatFlow(to)) return;
-        envelope.finishPacket(packet, 0, binding, hasHandshake, boundTo, keyId);
+        // Plaintext does not say who asked. After a pause the address may be another process's, so name the member.
+        if (binding == Binding.REPLY && !envelope.isEncrypted() && context.mayBeStale())
+            envelope.finishPacket(packet, 0, Binding.MEMBER, hasHandshake, context.host.receiverTag(to), keyId);
+        else envelope.finishPacket(packet, 0, binding, hasHandshake, boundTo, keyId);
         context.effects.add(
                 new Effect.SendDatagram(to.equals(sender) ? source : context.socketAddress(to), packet.flip()));
     }
