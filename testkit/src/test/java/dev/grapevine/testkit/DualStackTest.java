@@ -29,6 +29,26 @@ class DualStackTest {
         }
     }
 
+    /** A newcomer swaps its addresses as it joins, and gossips to its predecessor, whose main address has just become its own. */
+    @GrapevineTest(nodes = 3, seeds = 12)
+    void aNodeThatMovesToTheAddressOfAFailedMemberReportsNoPathToItself(SimulatedCluster cluster) {
+        cluster.ipStacks(i -> IpStack.DUAL);
+        int[] started = {0};
+        cluster.settings(i -> Grapevine.builder("pod" + started[0]++));
+        cluster.dropUdp();
+        cluster.seedsByName();
+        cluster.awaitJoined();
+        cluster.runFor(ofSeconds(5));
+        cluster.crash(2);
+        cluster.runFor(ofSeconds(1));
+        Grapevine successor = cluster.start(2);
+        cluster.always(
+                "only peers are named",
+                ofSeconds(10),
+                () -> successor.health().reasons().stream()
+                        .noneMatch(reason -> reason.members().contains(successor.name())));
+    }
+
     private static boolean isHealthy(Grapevine node) {
         return node.health().status() == NodeHealth.Status.HEALTHY;
     }

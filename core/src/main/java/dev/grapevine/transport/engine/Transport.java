@@ -26,6 +26,7 @@ import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -100,10 +101,19 @@ public final class Transport {
         context.nowNanos = nowNanos;
         context.effects = effects;
         boolean hasMoved = !self.address().equals(context.self.address());
+        boolean hasNewAlternate = !Objects.equals(self.alternateAddress(), context.self.alternateAddress());
         context.self = self;
         if (hasMoved) pool.closeReady();
+        if (hasMoved || hasNewAlternate) removePathsToSelf(self);
         inbox.begin();
         carriers.begin(members);
+    }
+
+    /** A failed member may have had an address before this node moved to it. Its path would lead here, and look alive. */
+    private void removePathsToSelf(Member self) {
+        paths.remove(self.address());
+        Address alternate = self.alternateAddress();
+        if (alternate != null) paths.remove(alternate);
     }
 
     /**
