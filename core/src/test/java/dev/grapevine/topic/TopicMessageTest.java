@@ -28,7 +28,7 @@ class TopicMessageTest {
 
     private static final ContentId CONTENT = Content.of(new byte[100]).id();
 
-    private static final List<TopicMessage> SAMPLES = List.of(
+    static final List<TopicMessage> SAMPLES = List.of(
             new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 0, 0, false, Batches.single(1, new byte[0])),
             new TopicMessage.Payload(
                     PUBLISHER.key(),
