@@ -87,6 +87,12 @@ public final class FlowBench implements Callable<Integer> {
     private int fillSeconds = 24;
 
     @Option(
+            names = "--loss",
+            paramLabel = "PERCENT",
+            description = "Drop this share of all packets, up to 50. Needs root and nft.")
+    private double lossPercent;
+
+    @Option(
             names = "--jvm-option",
             paramLabel = "OPTION",
             description = "For the members, such as a profiler; %%i is the member's index.",
@@ -122,6 +128,7 @@ public final class FlowBench implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         validate();
         Files.createDirectories(directory());
+        if (lossPercent > 0) startLoss();
         boolean hasFailed = false;
         Setup setup = Setup.current(arguments);
         Map<Kind, Results> results = new EnumMap<>(Kind.class);
@@ -137,6 +144,7 @@ public final class FlowBench implements Callable<Integer> {
                 report(kind);
             }
         }
+        if (lossPercent > 0) System.err.println(PacketLoss.describe());
         for (Kind kind : kinds.isEmpty() ? List.of(Kind.values()) : kinds)
             if (Files.exists(file(kind))) System.out.println("\n" + report(kind));
         return hasFailed ? 1 : 0;
@@ -150,6 +158,11 @@ public final class FlowBench implements Callable<Integer> {
         require(entries >= 100 && entries <= 10_000_000, "--entries must be from 100 to 10000000");
         require(warmUpSeconds >= 0, "--warm-up must not be negative");
         require(fillSeconds >= 1, "--fill must be at least 1");
+        require(
+                lossPercent == 0 || lossPercent >= 0.0001 && lossPercent <= 50,
+                "--loss must be 0, or from 0.0001 to 50");
+        require(lossPercent == 0 || Setup.hasOwnNetwork(), "--loss needs a network namespace: run as root");
+        require(lossPercent == 0 || !publishes, "--loss cannot be combined with --publish");
         require(!topicLibraries.contains(Library.INFINISPAN), "infinispan has no topics");
         for (Library library : stateLibraries)
             require(
@@ -158,6 +171,14 @@ public final class FlowBench implements Callable<Integer> {
         require(
                 !kinds.isEmpty() || Stream.of(Kind.values()).map(this::file).anyMatch(Files::exists),
                 "there are no results yet: name topics or state");
+    }
+
+    private void startLoss() throws InterruptedException {
+        try {
+            PacketLoss.start(lossPercent);
+        } catch (IOException e) {
+            throw new CommandLine.ParameterException(commandLine, "--loss needs nftables: " + e.getMessage(), e);
+        }
     }
 
     private void require(boolean condition, String message) {
