@@ -7,18 +7,49 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.state.StateMessageTest;
+import dev.grapevine.topic.TopicMessageTest;
 import dev.grapevine.transport.engine.FrameDecoder;
+import dev.grapevine.transport.engine.TypedMessage;
+import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Sends a node an arbitrary body in a valid envelope, over UDP and TCP. The node must keep working. */
 class PacketFuzzTest {
     private static final Address PEER = Address.ipv4(0x0A00_0002, 7946);
     private static final long SECOND = 1_000_000_000L;
+    private static final int STATE_TYPE = 33;
+    private static final int TOPIC_TYPE = 40;
 
+    /** The fuzzer seldom finds the longer messages by itself. All of a protocol in one body also act on each other. */
+    static Stream<Arguments> seeds() {
+        return Stream.concat(
+                        bodies(STATE_TYPE, StateMessageTest.messages()), bodies(TOPIC_TYPE, TopicMessageTest.SAMPLES))
+                .map(body -> Arguments.of(body));
+    }
+
+    private static Stream<byte[]> bodies(int type, List<? extends Encodable> messages) {
+        return Stream.concat(messages.stream().map(one -> body(type, List.of(one))), Stream.of(body(type, messages)));
+    }
+
+    private static byte[] body(int type, List<? extends Encodable> messages) {
+        List<TypedMessage> typed =
+                messages.stream().map(one -> new TypedMessage(type, one)).toList();
+        ByteBuffer body = ByteBuffer.allocate(
+                typed.stream().mapToInt(TypedMessage::sizeBytes).sum());
+        for (TypedMessage message : typed) message.encode(body);
+        return body.array();
+    }
+
+    @MethodSource("seeds")
     @FuzzTest(maxDuration = "1m")
     void nodeSurvivesAnyPacketBody(byte[] body) {
         if (body.length > 60_000) return;

@@ -15,12 +15,12 @@ import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-class StateMessageTest {
+public class StateMessageTest {
     private static final Origin A = Origin.writer(1);
     private static final Origin B = Origin.writer(2);
     private static final Origin NODE_STATE = new Origin("a", 7, false);
 
-    static List<StateMessage> messages() {
+    public static List<StateMessage> messages() {
         Sibling small = new Sibling(A, 3, 0, Value.of(new byte[] {1, 2}));
         Sibling timestamped = new Sibling(B, 5, 1L << 40, Value.of(new byte[0]));
         Sibling large = new Sibling(A, 4, 0, Value.of(new byte[5000]));

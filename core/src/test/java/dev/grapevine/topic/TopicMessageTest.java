@@ -22,13 +22,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TopicMessageTest {
+public class TopicMessageTest {
     private static final PublisherId PUBLISHER =
             new PublisherId("deploy", "näme", 1_700_000_000_000L, Guarantee.FIFO, 60_000);
 
     private static final ContentId CONTENT = Content.of(new byte[100]).id();
 
-    static final List<TopicMessage> SAMPLES = List.of(
+    public static final List<TopicMessage> SAMPLES = List.of(
             new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 0, 0, false, Batches.single(1, new byte[0])),
             new TopicMessage.Payload(
                     PUBLISHER.key(),
