@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 final class Followers {
     private static final int MAX_FOLLOWERS = 64;
     private static final int SILENT_INTERVALS = 5;
-    private static final long MAX_SLOW_NANOS = 10_000_000_000L;
+    static final long MAX_SLOW_NANOS = 10_000_000_000L;
 
     private record Key(Address peer, long origin) {}
 
@@ -25,6 +25,7 @@ final class Followers {
         long version;
         long heardNanos;
         long keptUpNanos; // when it was last within half a window
+        boolean hasOpenOffer;
 
         Follower(long version, long nowNanos) {
             this.version = version;
@@ -55,7 +56,7 @@ final class Followers {
         return log == null ? 0 : log.maxVersion - version;
     }
 
-    private long silentNanos() {
+    long silentNanos() {
         return SILENT_INTERVALS * replica.settings.intervalNanos();
     }
 
@@ -68,8 +69,11 @@ final class Followers {
         if (peers.isEmpty()) peers.addAll(newPeers.get());
         for (Address peer : peers) {
             Key key = new Key(peer, origin);
-            followers.computeIfAbsent(key, absent -> new Follower(log.broadcastUpTo, replica.nowNanos)).heardNanos =
-                    replica.nowNanos;
+            Follower follower =
+                    followers.computeIfAbsent(key, absent -> new Follower(log.broadcastUpTo, replica.nowNanos));
+            // It had no reason to pull between streams. But one that has ignored the last offer is still silent.
+            if (!follower.hasOpenOffer) follower.heardNanos = replica.nowNanos;
+            follower.hasOpenOffer = true;
         }
         return peers;
     }
@@ -88,6 +92,7 @@ final class Followers {
                 followers.put(key, new Follower(version, replica.nowNanos));
         } else if (follower != null && version >= follower.version - halfWindow) {
             follower.version = version;
+            follower.hasOpenOffer = false;
             follower.heardNanos = replica.nowNanos;
         } else {
             followers.remove(key);

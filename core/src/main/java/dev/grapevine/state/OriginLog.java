@@ -65,6 +65,14 @@ final class OriginLog {
         return visibleVersion;
     }
 
+    /** Returns whether {@link #visibleVersion(Predicate)} has reached {@code version}. It is fast if not. */
+    boolean isVisible(long version, Predicate<StateKey> ignored) {
+        if (complete < version) return false;
+        for (Map.Entry<StateKey, Long> held : heldKeys.entrySet())
+            if (held.getValue() < version && !ignored.test(held.getKey())) return false;
+        return true;
+    }
+
     Set<StateKey> heldKeys() {
         return heldKeys.keySet();
     }

@@ -173,6 +173,28 @@ public sealed interface StateMessage extends Encodable {
      */
     record Located(ContentId id, boolean isPresent, List<KeyedEntry> previous) implements StateMessage {}
 
+    /**
+     * Asks the receiver to fetch the sender's writes up to these versions, with their large values, and to say when it has.
+     *
+     * @param previous the versions of the checkpoint before this one
+     */
+    record Checkpoint(int id, List<OriginVersion> previous, List<OriginVersion> versions) implements StateMessage {
+        static final int MAX_ID = 16_383;
+    }
+
+    /** A reply to a {@link Checkpoint}. */
+    record CheckpointAck(int id, Progress progress) implements StateMessage {
+        /** What the sender has, in wire order. */
+        enum Progress {
+            /** Not even the previous checkpoint. */
+            BEHIND,
+            /** The previous checkpoint. */
+            FETCHING,
+            /** This checkpoint. */
+            DONE
+        }
+    }
+
     /** Maximum number of hashes in a {@link Summary}. */
     int MAX_HASHES = 1 << 12;
 
@@ -196,7 +218,9 @@ public sealed interface StateMessage extends Encodable {
                 new Locate(ContentId.NONE),
                 new Located(ContentId.NONE, false, List.of()),
                 new Pull(1, 0, List.of()),
-                new PullEntries(0, 0));
+                new PullEntries(0, 0),
+                new Checkpoint(1, List.of(), List.of()),
+                new CheckpointAck(1, CheckpointAck.Progress.DONE));
     }
 
     @Override
@@ -273,6 +297,18 @@ public sealed interface StateMessage extends Encodable {
             case Locate(ContentId id) -> new Locate(id.visitFields(f));
             case Located(ContentId id, boolean isPresent, List<KeyedEntry> previous) ->
                 new Located(id.visitFields(f), f.flag(isPresent), entries(previous, f));
+            case Checkpoint(int id, List<OriginVersion> previous, List<OriginVersion> versions) -> {
+                Checkpoint visited = new Checkpoint(
+                        f.varint(id, 1, Checkpoint.MAX_ID), versions(previous, f), versions(versions, f));
+                f.check(visited.previous().size() <= 2 && visited.versions().size() <= 2); // a node has two origins
+                yield visited;
+            }
+            case CheckpointAck(int id, CheckpointAck.Progress progress) -> {
+                List<CheckpointAck.Progress> all = List.of(CheckpointAck.Progress.values());
+                yield new CheckpointAck(
+                        f.varint(id, 1, Checkpoint.MAX_ID),
+                        all.get(f.varint(all.indexOf(progress), 0, all.size() - 1)));
+            }
             case Encoded encoded -> throw new IllegalArgumentException("message is already encoded");
         };
     }

@@ -12,6 +12,8 @@ import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.state.Snapshot.Saved;
+import dev.grapevine.state.StateMessage.Checkpoint;
+import dev.grapevine.state.StateMessage.CheckpointAck;
 import dev.grapevine.state.StateMessage.Comparison;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Digests;
@@ -79,6 +81,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     final DeltaPuller puller = new DeltaPuller(this);
     final PullResponder pulls = new PullResponder(this);
     final Followers followers = new Followers(this);
+    final LargeValueWindow largeValueWindow = new LargeValueWindow(this);
+    private final CheckpointResponder checkpoints = new CheckpointResponder(this);
     final WriteSpreader spreader;
     final HybridClock clock = new HybridClock();
     final Scuttlebutt scuttlebutt;
@@ -222,6 +226,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     /** Continues the bulk transfers. */
     private void serve() {
+        checkpoints.serve();
         pulls.serve();
         reconciliation.respond();
         largeValues.upload();
@@ -266,6 +271,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 followers.onPull(from, pull);
                 pulls.onPull(from, pull);
             }
+            case Checkpoint checkpoint -> checkpoints.onCheckpoint(from, checkpoint);
+            case CheckpointAck ack -> largeValueWindow.onAck(from, ack);
             case Digests digests -> scuttlebutt.onMessage(from, digests);
             case Request request -> scuttlebutt.onMessage(from, request);
             case Delta delta -> deltas.onDelta(from, delta);

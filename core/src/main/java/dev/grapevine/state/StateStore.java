@@ -288,7 +288,8 @@ public final class StateStore {
         }
     }
 
-    private VersionVector currentContext(StateKey key) {
+    /** Returns what a write without a context overwrites. */
+    VersionVector currentContext(StateKey key) {
         VersionVector context = visible.get(key).context();
         return lostValues.hasGivenWay(key) ? context.join(getMerged(key).context()) : context;
     }

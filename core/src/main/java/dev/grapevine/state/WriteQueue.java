@@ -7,8 +7,9 @@ import dev.grapevine.wire.Wire;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Applies local writes in order. They wait here while {@link Followers} are too far behind. */
+/** Applies local writes in order. They wait here while {@link Followers} are too far behind, or the {@link LargeValueWindow} is full. */
 final class WriteQueue {
     private static final int MAX_WRITES_PER_INPUT = 2048; // so that probes are answered in between
     private static final int DELTA_OVERHEAD_BYTES = 24;
@@ -40,17 +41,28 @@ final class WriteQueue {
     void admit() {
         if (queue.isEmpty()) return;
         long allowed = Math.min(replica.followers.allowedWrites(), MAX_WRITES_PER_INPUT);
-        long retryNanos = allowed > 0 ? 1 : replica.settings.intervalNanos(); // or sooner, with a follower's pull
+        long intervalNanos = replica.settings.intervalNanos(); // a peer's pull or ack ends a wait sooner
+        long retryNanos = allowed > 0 ? 1 : intervalNanos;
         for (Queued first; (first = queue.peek()) != null; complete(queue.remove())) {
             for (int i = first.outcomes().size(); i < first.updates().size(); i++) {
                 if (allowed-- == 0) {
                     replica.timers.set(StateReplica.Timer.ADMIT, replica.nowNanos + retryNanos);
                     return;
                 }
-                queuedBytes -= first.updates().get(i).queuedBytes();
-                first.outcomes().add(apply(first.updates().get(i)));
+                Update update = first.updates().get(i);
+                if (isLarge(update) && !replica.largeValueWindow.tryAdmit()) {
+                    replica.timers.set(StateReplica.Timer.ADMIT, replica.nowNanos + intervalNanos);
+                    return;
+                }
+                queuedBytes -= update.queuedBytes();
+                first.outcomes().add(apply(update));
             }
         }
+    }
+
+    private static boolean isLarge(Update update) {
+        byte[] value = update instanceof Write write ? write.value() : null;
+        return value != null && value.length > Value.INLINE_BYTES;
     }
 
     private void complete(Queued command) {
@@ -78,9 +90,9 @@ final class WriteQueue {
             throw new IllegalArgumentException("only " + key.owner() + " can change its own node state");
         if (!Wire.isValidUnicode(key.name()) || !Wire.isValidUnicode(key.namespace()))
             throw new IllegalArgumentException("key or collection name has an unpaired surrogate: " + key.name());
-        if (bytes != null) checkLimits(key, bytes);
         VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
         Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
+        if (bytes != null) checkLimits(key, origin, context, bytes);
         if (bytes == null && !write.timestamped())
             return onApplied(key, origin, replica.store.remove(origin, key, context), 0);
         Value value = bytes == null ? Value.DELETED : Value.of(bytes);
@@ -88,7 +100,7 @@ final class WriteQueue {
         return onApplied(key, origin, replica.store.put(origin, key, context, value, timestamp), value.size());
     }
 
-    private void checkLimits(StateKey key, byte[] value) {
+    private void checkLimits(StateKey key, Origin origin, @Nullable VersionVector context, byte[] value) {
         StateStore store = replica.store;
         StateSettings settings = replica.settings;
         Value.checkSize(value);
@@ -99,7 +111,16 @@ final class WriteQueue {
                         "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
         }
         long bytes = store.largeValues.bytes() + value.length;
-        if (bytes > settings.maxBytes())
+        if (bytes <= settings.maxBytes()) return;
+        VersionVector overwritten = context == null ? store.currentContext(key) : context;
+        long ownBytes = 0;
+        for (Sibling sibling : store.getMerged(key).siblings()) {
+            if (!sibling.isCoveredBy(overwritten)) continue;
+            bytes -= sibling.value().size();
+            if (sibling.origin().equals(origin)) ownBytes += sibling.value().size();
+        }
+        // Beyond the limit only this node's own value makes room: several writers may replace another's at once.
+        if (bytes > settings.maxBytes() && (ownBytes == 0 || value.length > ownBytes))
             throw new IllegalArgumentException("state is too large: a value of " + value.length
                     + " bytes would bring it to " + bytes + " bytes, the limit is " + settings.maxBytes());
     }
@@ -122,6 +143,7 @@ final class WriteQueue {
             boolean isLarge = valueBytes > Value.INLINE_BYTES;
             int bytes = DELTA_OVERHEAD_BYTES + key.name().length() + (isLarge ? 0 : valueBytes);
             replica.followers.onWrite(bytes);
+            if (isLarge) replica.largeValueWindow.onWrite(origin, version, valueBytes);
             replica.spreader.onWrite(bytes, isLarge);
             replica.onLocalWrite(origin);
         }

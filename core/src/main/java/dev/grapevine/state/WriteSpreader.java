@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * a random tree, and anti-entropy attaches the members that the offers missed.
  */
 final class WriteSpreader {
-    private static final int FANOUT = 4;
+    static final int FANOUT = 4;
     private static final long TRICKLE_BYTES_PER_SECOND = 128 << 10; // above it, TCP costs less than datagrams
     private static final int BROADCAST_HEADER_BYTES = 40;
 
@@ -98,7 +98,8 @@ final class WriteSpreader {
         for (Address peer : samplePeers(source)) replica.scuttlebutt.offer(peer, List.of(origin), true);
     }
 
-    private List<Address> samplePeers(@Nullable Address excluded) {
+    /** Returns up to {@link #FANOUT} random live peers. */
+    List<Address> samplePeers(@Nullable Address excluded) {
         List<Address> peers = new ArrayList<>(replica.members.livePeers());
         peers.remove(excluded);
         List<Address> sample = new ArrayList<>(FANOUT);

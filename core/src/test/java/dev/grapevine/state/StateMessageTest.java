@@ -72,6 +72,9 @@ public class StateMessageTest {
                         7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared), new long[] {-3}),
                 new StateMessage.Entries(200, entries, true),
                 new StateMessage.PullEntries(200, 1 << 20),
+                new StateMessage.Checkpoint(
+                        300, List.of(new OriginVersion(5, 6, 0)), List.of(new OriginVersion(5, 9, 0))),
+                new StateMessage.CheckpointAck(300, StateMessage.CheckpointAck.Progress.FETCHING),
                 new StateMessage.Finished(
                         7,
                         300,

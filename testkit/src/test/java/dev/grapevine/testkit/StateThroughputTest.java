@@ -114,6 +114,22 @@ class StateThroughputTest {
         awaitSize(cluster, cluster.nodes(), 14_000);
     }
 
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void furtherOffersDoNotExtendTheWaitForASilentMember(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("n" + i).heapBytes(128 << 20));
+        settle(cluster);
+        cluster.pause(1);
+        LwwMap map = map(cluster.node(0));
+        for (int i = 0; i < 3; i++) {
+            for (int j = 0; j < 500; j++) map.put("k" + j, new byte[VALUE_BYTES]);
+            cluster.runFor(ofMillis(400));
+        }
+        for (int j = 0; j < 2_000; j++) map.put("k" + j, new byte[VALUE_BYTES]);
+        CompletableFuture<WriteResult> last = map.put("last", new byte[VALUE_BYTES]);
+        cluster.runFor(ofMillis(300));
+        assertThat(last).isCompleted();
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void aMemberThatStaysSlowHoldsTheWriterBackForTenSeconds(SimulatedCluster cluster) {
         settle(cluster);
