@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import dev.grapevine.core.Address;
 import dev.grapevine.state.StateMessage.Checkpoint;
 import dev.grapevine.state.StateMessage.CheckpointAck;
+import dev.grapevine.state.StateMessage.Offer;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,6 +28,7 @@ final class LargeValueWindow {
     private final Map<Long, Long> written = new LinkedHashMap<>(); // the last large write of each local origin
     private List<OriginVersion> previous = List.of(); // the versions of the last checkpoint that has ended
     private @Nullable Checkpoint checkpoint;
+    private boolean hasUnoffered;
     private int lastId;
     private long startedNanos;
     private long askedNanos;
@@ -40,6 +42,7 @@ final class LargeValueWindow {
     void onWrite(Origin origin, long version, int bytes) {
         written.put(origin.hash(), version);
         laterBytes += bytes;
+        hasUnoffered = true;
     }
 
     /**
@@ -50,15 +53,28 @@ final class LargeValueWindow {
         long windowBytes = replica.settings.writeWindowBytes();
         if (checkpoint != null) advance(checkpoint);
         if (checkpoint == null && laterBytes >= windowBytes / 2) begin();
-        return checkpointBytes + laterBytes < windowBytes;
+        if (checkpointBytes + laterBytes < windowBytes) return true;
+        if (hasUnoffered) offer();
+        return false;
+    }
+
+    // Later writes may have overwritten values of the checkpoint. The peers then need these, and gossip takes a round.
+    private void offer() {
+        hasUnoffered = false;
+        for (Address peer : peers.keySet()) replica.send(peer, new Offer(writtenVersions(), false), true);
+    }
+
+    private List<OriginVersion> writtenVersions() {
+        List<OriginVersion> versions = new ArrayList<>();
+        written.forEach((origin, version) -> versions.add(new OriginVersion(origin, version, 0)));
+        return versions;
     }
 
     private void begin() {
         written.keySet().removeIf(origin -> !replica.isLocalOrigin(origin));
-        List<OriginVersion> versions = new ArrayList<>();
-        written.forEach((origin, version) -> versions.add(new OriginVersion(origin, version, 0)));
+        hasUnoffered = false;
         lastId = lastId % Checkpoint.MAX_ID + 1;
-        Checkpoint next = new Checkpoint(lastId, previous, versions);
+        Checkpoint next = new Checkpoint(lastId, previous, writtenVersions());
         checkpoint = next;
         checkpointBytes = laterBytes;
         laterBytes = 0;

@@ -47,8 +47,19 @@ class LargeValueFlowTest {
     void noTimerLimitsTheWriter(SimulatedCluster cluster) {
         start(cluster);
         Duration start = cluster.now();
-        await(cluster, write(cluster, cluster.node(0), i -> "k" + i, MEGABYTE, 12));
+        // Five new keys, and then the last one again and again.
+        assertThat(await(cluster, write(cluster, cluster.node(0), i -> "k" + Math.min(i, 4), MEGABYTE, 15)))
+                .isEqualTo(15);
         assertThat(cluster.now().minus(start)).isLessThan(ofMillis(150));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void noTimerLimitsOverwritesOfValuesThatAreUnderWay(SimulatedCluster cluster) {
+        start(cluster);
+        cluster.simulation().bandwidth(cluster.host(0), 1_000 * MEGABYTE);
+        CompletableFuture<Integer> writer = write(cluster, cluster.node(0), i -> "k", 200_000, 100);
+        cluster.runFor(ofMillis(300));
+        assertThat(writer).isCompletedWithValue(100);
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
