@@ -321,8 +321,8 @@ final class RingInvariants {
 
     /** Returns whether enough participants ended between two healthy moments to have been a majority of the voters. */
     private static boolean mayHaveLostVoters(History history, double until) {
-        int ended = 0;
-        double previous = 0;
+        int ended = cutOffAtStart(history).size();
+        double previous = ended == 0 ? 0 : firstOwnedAt(history);
         List<Instance> byEnd = history.instances().stream()
                 .filter(instance -> instance.opensRings && instance.endedAt <= until)
                 .sorted(Comparator.comparingDouble(instance -> instance.endedAt))
@@ -337,22 +337,41 @@ final class RingInvariants {
         return false;
     }
 
+    private static double firstOwnedAt(History history) {
+        return history.events(Owns.class).stream()
+                .filter(event -> event.fact().token() != RingWorkload.NO_TOKEN)
+                .mapToDouble(Event::at)
+                .min()
+                .orElse(Instance.NEVER);
+    }
+
+    /** Returns the running participants that had been declared failed when the ring started, which may not be voters. */
+    private static Set<String> cutOffAtStart(History history) {
+        double startedAt = firstOwnedAt(history);
+        Set<String> names = new HashSet<>();
+        if (startedAt == Instance.NEVER || history.isHealthy(startedAt, startedAt)) return names;
+        for (Instance instance : history.instances())
+            if (instance.opensRings && instance.endedAt > startedAt)
+                for (Event<Cluster.DeclaredFailed> event : history.events(Cluster.DeclaredFailed.class))
+                    if (event.fact().member().equals(instance.name)
+                            && instance.startedAt <= event.at()
+                            && event.at() <= startedAt) names.add(instance.name);
+        return names;
+    }
+
     /**
      * Returns whether enough participants have ended for good, without a restart under their names, to stop a ring. Until
      * the ring has had an owner, it may have started without a participant, whose restart then replaces no voter.
      */
     private static boolean hasLostNames(History history, double at) {
         Set<String> lost = new HashSet<>();
-        double firstOwnedAt = history.events(Owns.class).stream()
-                .filter(event -> event.fact().token() != RingWorkload.NO_TOKEN)
-                .mapToDouble(Event::at)
-                .min()
-                .orElse(Instance.NEVER);
+        double firstOwnedAt = firstOwnedAt(history);
         for (Instance instance : history.instances()) {
             if (!instance.opensRings || instance.startedAt > at) continue;
             if (instance.endedAt <= at) lost.add(instance.name);
             else if (firstOwnedAt <= at) lost.remove(instance.name);
         }
+        lost.addAll(cutOffAtStart(history));
         return lost.size() > tolerated(history);
     }
 
