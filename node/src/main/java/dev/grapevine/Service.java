@@ -20,6 +20,8 @@ import java.util.TreeMap;
  * @param tags free-form labels
  * @param metadata free-form key-value attributes
  * @param weight relative load balancing weight, {@code 1..65535}
+ * @param warningWeight the weight while its health is {@code WARNING}, {@code 0..65535}
+ * @param taggedAddresses where else it is reached, by a free-form label such as {@code wan}
  * @param checks its health checks; a service without checks is healthy
  * @param expiry how long it stays listed after its node fails; zero for until the node is reaped
  */
@@ -31,6 +33,8 @@ public record Service(
         List<String> tags,
         Map<String, String> metadata,
         int weight,
+        int warningWeight,
+        Map<String, Endpoint> taggedAddresses,
         List<Check> checks,
         Duration expiry) {
     /** The status of a check. A service has the worst status of its checks. */
@@ -42,7 +46,13 @@ public record Service(
         /** Clients must not use the service. */
         CRITICAL;
 
-        Health worse(Health other) {
+        /** Returns the worst status of the checks; {@code PASSING} if there are none. */
+        public static Health of(List<Check> checks) {
+            return checks.stream().map(Check::health).reduce(PASSING, Health::worse);
+        }
+
+        /** Returns the worse of two statuses. */
+        public Health worse(Health other) {
             return compareTo(other) >= 0 ? this : other;
         }
     }
@@ -54,8 +64,28 @@ public record Service(
      * @param name display name
      * @param health the status
      * @param output short diagnostic text, such as an error message
+     * @param type how it checks, such as {@code http} or {@code ttl}; may be empty
+     * @param notes a description for people; may be empty
      */
-    public record Check(String id, String name, Health health, String output) {}
+    public record Check(String id, String name, Health health, String output, String type, String notes) {
+        /** Creates a result without a type or notes. */
+        public Check(String id, String name, Health health, String output) {
+            this(id, name, health, output, "", "");
+        }
+    }
+
+    /**
+     * A further address of a service.
+     *
+     * @param address an IP address or a host name
+     * @param port {@code 0..65535}; 0 for none
+     */
+    public record Endpoint(String address, int port) {
+        /** @throws IllegalArgumentException if the port is outside its range */
+        public Endpoint {
+            if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("port must be in 0..65535: " + port);
+        }
+    }
 
     /** @throws IllegalArgumentException if a value is outside its range */
     public Service {
@@ -63,45 +93,76 @@ public record Service(
         if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("service port must be in 0..65535: " + port);
         if (weight < 1 || weight > 0xFFFF)
             throw new IllegalArgumentException("service weight must be in 1..65535: " + weight);
+        if (warningWeight < 0 || warningWeight > 0xFFFF)
+            throw new IllegalArgumentException("service warning weight must be in 0..65535: " + warningWeight);
         if (expiry.isNegative()) throw new IllegalArgumentException("service expiry must not be negative: " + expiry);
         tags = List.copyOf(tags);
         metadata = Map.copyOf(metadata);
+        taggedAddresses = Map.copyOf(taggedAddresses);
         checks = List.copyOf(checks);
     }
 
     /** Returns a service without a port, tags, metadata or checks. */
     public static Service named(String name) {
-        return new Service(name, name, "", 0, List.of(), Map.of(), 1, List.of(), Duration.ZERO);
+        return new Service(name, name, "", 0, List.of(), Map.of(), 1, 1, Map.of(), List.of(), Duration.ZERO);
     }
 
     /** Returns a copy with this id, to register several instances of a service on one node. */
     public Service id(String id) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
     }
 
     /** Returns a copy with an address other than the node's. */
     public Service address(String address) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
     }
 
     /** Returns a copy with this port. */
     public Service port(int port) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
     }
 
     /** Returns a copy with these tags. */
     public Service tags(String... tags) {
-        return new Service(id, name, address, port, List.of(tags), metadata, weight, checks, expiry);
+        return new Service(
+                id,
+                name,
+                address,
+                port,
+                List.of(tags),
+                metadata,
+                weight,
+                warningWeight,
+                taggedAddresses,
+                checks,
+                expiry);
     }
 
     /** Returns a copy with this metadata. */
     public Service metadata(Map<String, String> metadata) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
     }
 
     /** Returns a copy with this weight. */
     public Service weight(int weight) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
+    }
+
+    /** Returns a copy with this weight for the health {@code WARNING}; the default is 1. */
+    public Service warningWeight(int warningWeight) {
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
+    }
+
+    /** Returns a copy with these further addresses. */
+    public Service taggedAddresses(Map<String, Endpoint> taggedAddresses) {
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
     }
 
     /**
@@ -110,7 +171,8 @@ public record Service(
      * never expires it.
      */
     public Service expiry(Duration expiry) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
     }
 
     /** Returns a copy with this check, replacing any check with the same id. */
@@ -119,12 +181,13 @@ public record Service(
         updated.removeIf(existing -> existing.id().equals(check.id()));
         updated.add(check);
         updated.sort(Comparator.comparing(Check::id));
-        return new Service(id, name, address, port, tags, metadata, weight, updated, expiry);
+        return new Service(
+                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, updated, expiry);
     }
 
     /** Returns the worst status of all checks. */
     public Health health() {
-        return checks.stream().map(Check::health).reduce(Health.PASSING, Health::worse);
+        return Health.of(checks);
     }
 
     /** Returns the metadata sorted by key. */

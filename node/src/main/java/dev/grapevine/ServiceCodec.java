@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,9 @@ final class ServiceCodec {
         if (!service.expiry().isZero()) add(text, "expiry", service.expiry().toString());
         for (String tag : service.tags()) add(text, "tag", tag);
         service.sortedMetadata().forEach((name, value) -> add(text, "meta", name, value));
+        if (service.warningWeight() != 1) add(text, "warning-weight", String.valueOf(service.warningWeight()));
+        new TreeMap<>(service.taggedAddresses())
+                .forEach((tag, at) -> add(text, "tagged", tag, at.address(), String.valueOf(at.port())));
         for (Check check : service.checks())
             add(
                     text,
@@ -39,7 +43,9 @@ final class ServiceCodec {
                     check.id(),
                     check.name(),
                     check.health().name().toLowerCase(Locale.ROOT),
-                    check.output());
+                    check.output(),
+                    check.type(),
+                    check.notes());
         if (text.length() > MAX_CHARS)
             throw new IllegalArgumentException("registration of service " + service.name() + " is too large: "
                     + text.length() + " characters, the limit is " + MAX_CHARS);
@@ -64,6 +70,7 @@ final class ServiceCodec {
             Service service = Service.named(decode(text.substring(0, end))).id(id);
             List<String> tags = new ArrayList<>();
             Map<String, String> metadata = new HashMap<>();
+            Map<String, Service.Endpoint> tagged = new HashMap<>();
             for (String field : text.substring(end + 1).split("&")) {
                 int equals = field.indexOf('=');
                 if (equals < 0) continue;
@@ -75,6 +82,9 @@ final class ServiceCodec {
                     case "address" -> service = service.address(value);
                     case "port" -> service = service.port(Integer.parseInt(value));
                     case "weight" -> service = service.weight(Integer.parseInt(value));
+                    case "warning-weight" -> service = service.warningWeight(Integer.parseInt(value));
+                    case "tagged" ->
+                        tagged.put(value, new Service.Endpoint(values.get(1), Integer.parseInt(values.get(2))));
                     case "expiry" -> service = service.expiry(Duration.parse(value));
                     case "tag" -> tags.add(value);
                     case "meta" -> metadata.put(value, values.get(1));
@@ -83,14 +93,29 @@ final class ServiceCodec {
                                 value,
                                 values.get(1),
                                 Health.valueOf(values.get(2).toUpperCase(Locale.ROOT)),
-                                values.get(3)));
+                                values.get(3),
+                                values.size() > 4 ? values.get(4) : "",
+                                values.size() > 5 ? values.get(5) : ""));
                     default -> {}
                 }
             }
-            return service.tags(tags.toArray(String[]::new)).metadata(metadata);
+            return service.tags(tags.toArray(String[]::new)).metadata(metadata).taggedAddresses(tagged);
         } catch (IllegalArgumentException | IndexOutOfBoundsException | DateTimeException e) {
             return null;
         }
+    }
+
+    /** Encodes the checks of a node, in the format of a service without other fields. */
+    static String formatChecks(List<Check> checks) {
+        Service carrier = Service.named("node");
+        for (Check check : checks) carrier = carrier.with(check);
+        return format(carrier);
+    }
+
+    /** Parses what {@link #formatChecks} returns; empty if it is malformed. */
+    static List<Check> parseChecks(String text) {
+        Service carrier = parse("node", text);
+        return carrier == null ? List.of() : carrier.checks();
     }
 
     private static String decode(String text) {

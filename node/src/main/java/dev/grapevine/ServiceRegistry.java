@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -36,11 +37,12 @@ public final class ServiceRegistry {
      *
      * @param node the member that hosts it
      * @param service its registration
+     * @param nodeChecks the {@linkplain #setNodeChecks checks of its node}
      */
-    public record Instance(Member node, Service service) {
-        /** Returns the worst status of the service's checks, or critical if the node has failed. */
+    public record Instance(Member node, Service service, List<Check> nodeChecks) {
+        /** Returns the worst status of the service's and the node's checks, or critical if the node has failed. */
         public Health health() {
-            return node.isLive() ? service.health() : Health.CRITICAL;
+            return node.isLive() ? service.health().worse(Health.of(nodeChecks)) : Health.CRITICAL;
         }
 
         /** Returns the address for clients: the service's own if it has one, otherwise the node's. */
@@ -54,15 +56,22 @@ public final class ServiceRegistry {
 
     private static final String PREFIX = "service/";
 
+    private static final String NODE_CHECKS = "node-checks";
+
+    private record NodeChecksChanged(String member) implements ListenerRegistry.InternalEvent {}
+
     private record ServiceChanged(String name) implements ListenerRegistry.InternalEvent {}
 
     private final Grapevine node;
     private final ServiceReaper reaper;
     private final Set<String> registered = new HashSet<>(); // ids registered by this process; guarded by itself
+    private boolean hasSetNodeChecks; // guarded by registered
     private final ListenerRegistry listeners;
     private final Map<String, SortedMap<String, Service>> byOwner = new HashMap<>(); // by id; guarded by this
-    // Indexed by service name, owner and id; guarded by this.
-    private final SortedMap<String, SortedMap<String, SortedMap<String, Service>>> byName = new TreeMap<>();
+    private final Map<String, List<Check>> nodeChecks = new HashMap<>(); // by member; guarded by this
+    // Indexed by service name in any case, owner and id; guarded by this.
+    private final SortedMap<String, SortedMap<String, SortedMap<String, Service>>> byName =
+            new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     private Map<String, Member> members = Map.of(); // guarded by this
     private long version = -1; // of members
 
@@ -74,6 +83,10 @@ public final class ServiceRegistry {
                 Coalescing.newest(Changed.class, Changed::key),
                 change -> !change.key().isShared() && change.key().name().startsWith(PREFIX),
                 change -> refresh(change.key().owner(), change.key().name()));
+        listeners.addCoalescing(
+                Coalescing.newest(Changed.class, Changed::key),
+                change -> !change.key().isShared() && change.key().name().equals(NODE_CHECKS),
+                change -> refreshNodeChecks(change.key().owner()));
         node.onMember(this::memberChanged);
         for (Member member : node.members()) refreshAll(member.name());
         reaper.registerHandler();
@@ -111,21 +124,57 @@ public final class ServiceRegistry {
         }
     }
 
+    /**
+     * Replaces the checks of this node as a whole, such as free disk space or maintenance mode. They count towards the
+     * health of all its instances.
+     *
+     * @return completes when the write is applied locally; fails if the checks are too large
+     */
+    public CompletableFuture<WriteResult> setNodeChecks(List<Check> checks) {
+        try {
+            synchronized (registered) {
+                hasSetNodeChecks = true;
+                NodeState state = node.state().nodeState();
+                return checks.isEmpty()
+                        ? state.remove(NODE_CHECKS)
+                        : state.put(NODE_CHECKS, ServiceCodec.formatChecks(checks));
+            }
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Returns the {@linkplain #setNodeChecks checks of a member}, sorted by id. */
+    public synchronized List<Check> nodeChecks(String member) {
+        return nodeChecks.getOrDefault(member, List.of());
+    }
+
+    /** Adds a listener that receives a member's name when its {@link #nodeChecks} change. */
+    public Subscription onNodeChecks(Consumer<? super String> listener) {
+        return listeners.addCoalescing(
+                Coalescing.newest(NodeChecksChanged.class, NodeChecksChanged::member),
+                change -> true,
+                change -> listener.accept(change.member()));
+    }
+
     /** Removes the services that only a previous process of this node registered. */
     private void removeStaleRegistrations() {
         synchronized (registered) {
             for (String key : node.state().nodeState().of(node.name()).keySet())
                 if (key.startsWith(PREFIX) && !registered.contains(key.substring(PREFIX.length())))
                     node.state().nodeState().remove(key);
+            if (!hasSetNodeChecks && !nodeChecks(node.name()).isEmpty())
+                node.state().nodeState().remove(NODE_CHECKS);
         }
     }
 
-    /** Returns all instances of a service, including unhealthy ones, sorted by node and id. */
+    /** Returns all instances of a service, including unhealthy ones, sorted by node and id. Names are case-insensitive, as in DNS. */
     public synchronized List<Instance> find(String name) {
         List<Instance> found = new ArrayList<>();
         byName.getOrDefault(name, new TreeMap<>()).forEach((owner, services) -> {
             Member member = member(owner);
-            if (member != null) for (Service service : services.values()) found.add(new Instance(member, service));
+            if (member != null)
+                for (Service service : services.values()) found.add(new Instance(member, service, nodeChecks(owner)));
         });
         return found;
     }
@@ -142,9 +191,12 @@ public final class ServiceRegistry {
         return List.copyOf(byOwner.getOrDefault(member, new TreeMap<>()).values());
     }
 
-    /** Returns the names of all services in ascending order. */
+    /** Returns the names of all services in ascending order, in each spelling that an instance uses. */
     public synchronized Set<String> names() {
-        return new TreeSet<>(byName.keySet());
+        Set<String> names = new TreeSet<>();
+        for (SortedMap<String, Service> services : byOwner.values())
+            for (Service service : services.values()) names.add(service.name());
+        return names;
     }
 
     /**
@@ -186,6 +238,22 @@ public final class ServiceRegistry {
         Set<String> keys = new TreeSet<>(node.state().nodeState().of(owner).keySet());
         for (Service listed : of(owner)) keys.add(PREFIX + listed.id());
         for (String key : keys) if (key.startsWith(PREFIX)) refresh(owner, key);
+        refreshNodeChecks(owner);
+    }
+
+    private void refreshNodeChecks(String owner) {
+        synchronized (this) {
+            List<Check> checks = node.state()
+                    .nodeState()
+                    .get(owner, NODE_CHECKS)
+                    .map(bytes -> ServiceCodec.parseChecks(new String(bytes, StandardCharsets.UTF_8)))
+                    .orElse(List.of());
+            if (checks.equals(nodeChecks(owner))) return;
+            if (checks.isEmpty()) nodeChecks.remove(owner);
+            else nodeChecks.put(owner, checks);
+        }
+        listeners.publish(new NodeChecksChanged(owner));
+        notifyListeners(new HashSet<>(namesOf(owner)));
     }
 
     /** Re-reads one entry from the replica instead of applying the event, so the order of events does not matter. */

@@ -2,25 +2,24 @@ package dev.grapevine.agent.catalog;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
-import dev.grapevine.ServiceRegistry.Instance;
-import dev.grapevine.core.Event;
-import dev.grapevine.membership.MembershipEvent.Isolated;
-import dev.grapevine.membership.MembershipEvent.Kind;
-import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.MembershipEvent.Rejoined;
+import dev.grapevine.Service;
+import dev.grapevine.Service.Check;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * seed responds, non-empty results are served and all other queries fail.
  */
 public final class Catalog {
-    /** The {@link BlockingQueryIndex} resource for the service list. Each service is also a resource, by its name. */
+    /** The {@link BlockingQueryIndex} resource for the service list. Each service is also a resource, by its name in lower case. */
     public static final String SERVICES = "/services";
 
     public static final String NODES = "/nodes";
@@ -41,10 +40,11 @@ public final class Catalog {
 
     private final Grapevine node;
     private final String datacenter;
-    private final boolean keepHealthWhenIsolated;
+    private final @Nullable ConfirmedStatuses confirmed;
     private final Duration maxStale;
     private final BlockingQueryIndex index = new BlockingQueryIndex();
-    private final Map<String, Long> failedAtNanos = new ConcurrentHashMap<>(); // by member name
+    private final List<Consumer<String>> serviceListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<String>> hostListeners = new CopyOnWriteArrayList<>();
     private final Map<String, Set<String>> tagsByService = new HashMap<>(); // guarded by itself
     private volatile boolean ready;
     private volatile @Nullable String syncError; // null until the first attempt has failed
@@ -58,15 +58,17 @@ public final class Catalog {
     public Catalog(Grapevine node, String datacenter, boolean keepHealthWhenIsolated, Duration maxStale) {
         this.node = node;
         this.datacenter = datacenter;
-        this.keepHealthWhenIsolated = keepHealthWhenIsolated;
         this.maxStale = maxStale;
-        node.listen(this::onEvent);
-        node.services().listen(service -> {
-            index.markChanged(service);
+        confirmed = keepHealthWhenIsolated ? new ConfirmedStatuses(node, this::onHostChanged) : null;
+        node.services().listen(this::onServiceChanged);
+        node.services().onNodeChecks(this::notifyHostListeners);
+        node.onMember(change -> notifyHostListeners(change.member().name()));
+        onService(service -> {
+            index.markChanged(service.toLowerCase(Locale.ROOT));
             index.markChanged(CHECKS);
             if (updateTags(service)) index.markChanged(SERVICES);
         });
-        node.onMember(change -> {
+        onHost(host -> {
             index.markChanged(NODES);
             index.markChanged(CHECKS);
         });
@@ -88,7 +90,7 @@ public final class Catalog {
     /** Returns whether the service's entry in the service list changed, which a change of health does not cause. */
     private boolean updateTags(String service) {
         synchronized (tagsByService) {
-            List<Instance> instances = node.services().find(service);
+            List<Instance> instances = instances(service);
             if (instances.isEmpty()) return tagsByService.remove(service) != null;
             Set<String> tags = new HashSet<>();
             for (Instance instance : instances) tags.addAll(instance.service().tags());
@@ -96,27 +98,27 @@ public final class Catalog {
         }
     }
 
-    private void onEvent(Event event) {
-        switch (event) {
-            case MemberChanged change
-            when change.kind() == Kind.FAILED -> {
-                failedAtNanos.put(change.member().name(), System.nanoTime());
-                if (node.liveMembers() == 1) onIsolationChanged();
-            }
-            case MemberChanged change
-            when change.member().isLive() || change.kind() == Kind.REAPED ->
-                failedAtNanos.remove(change.member().name());
-            case Isolated isolated -> onIsolationChanged();
-            case Rejoined rejoined -> onIsolationChanged();
-            default -> {}
-        }
+    /** Adds a listener for the name of a service whose {@link #instances} may have changed. It must not block. */
+    public void onService(Consumer<String> listener) {
+        serviceListeners.add(listener);
     }
 
-    private void onIsolationChanged() {
-        if (!keepHealthWhenIsolated) return;
-        // The reported health of remote services depends on it.
-        for (String service : node.services().names()) index.markChanged(service);
-        index.markChanged(CHECKS);
+    /** Adds a listener for the name of a {@link #host} that may have changed. It must not block. */
+    public void onHost(Consumer<String> listener) {
+        hostListeners.add(listener);
+    }
+
+    private void onServiceChanged(String service) {
+        for (Consumer<String> listener : serviceListeners) listener.accept(service);
+    }
+
+    private void notifyHostListeners(String host) {
+        for (Consumer<String> listener : hostListeners) listener.accept(host);
+    }
+
+    private void onHostChanged(String host) {
+        notifyHostListeners(host);
+        for (Service service : node.services().of(host)) onServiceChanged(service.name());
     }
 
     /**
@@ -165,30 +167,62 @@ public final class Catalog {
                                 + Objects.requireNonNullElse(syncError, "the agent has just started")));
     }
 
-    /** Returns all instances of a service, whatever their health. */
-    public List<Instance> instances(String service) {
-        List<Instance> instances = node.services().find(service);
-        NodeHealth health = node.health();
-        if (!keepHealthWhenIsolated || !health.has(NodeHealth.Kind.ISOLATED)) return instances;
-        long since = System.nanoTime() - health.staleness().toNanos();
-        // This agent is more likely to be at fault than all others, so serve the last known health.
-        return instances.stream()
-                .map(instance -> failedAtNanos.getOrDefault(instance.node().name(), since) - since > 0
-                        ? new Instance(
-                                instance.node()
-                                        .withStatus(
-                                                Status.ALIVE, instance.node().incarnation()),
-                                instance.service())
-                        : instance)
+    /** Returns all hosts, except members that have left. */
+    public List<Host> hosts() {
+        return node.members().stream()
+                .filter(member -> member.status() != Status.LEFT)
+                .map(member -> hostOf(member, node.services().nodeChecks(member.name())))
                 .toList();
+    }
+
+    /** Returns the host with this name, in any case. */
+    public Optional<Host> host(String name) {
+        return node.member(name)
+                .filter(member -> member.status() != Status.LEFT)
+                .map(member -> hostOf(member, node.services().nodeChecks(name)))
+                .or(() -> hosts().stream()
+                        .filter(host -> host.name().equalsIgnoreCase(name))
+                        .findFirst());
+    }
+
+    private Host hostOf(Member member, List<Check> checks) {
+        return Host.of(confirmed == null ? member : confirmed.apply(member), checks);
+    }
+
+    /** Returns the services of a host, sorted by id. */
+    public List<Service> servicesOf(Host host) {
+        return node.services().of(host.name());
+    }
+
+    /** Returns the names of all services in ascending order, in each spelling that an instance uses. */
+    public Set<String> serviceNames() {
+        return node.services().names();
+    }
+
+    /** Returns all instances of a service, whatever their health, sorted by host and id. Its name may be in any case. */
+    public List<Instance> instances(String service) {
+        return node.services().find(service).stream()
+                .map(instance -> new Instance(hostOf(instance.node(), instance.nodeChecks()), instance.service()))
+                .toList();
+    }
+
+    /** Returns only the instances in this agent's zone if one of them is usable; otherwise all. */
+    public List<Instance> preferOwnZone(List<Instance> instances, Predicate<Instance> isUsable) {
+        String zone = node.member(node.name())
+                .map(self -> self.tags().asMap().get(Instance.ZONE))
+                .orElse("");
+        List<Instance> near = instances.stream()
+                .filter(instance -> instance.zone().equalsIgnoreCase(zone))
+                .toList();
+        return !zone.isEmpty() && near.stream().anyMatch(isUsable) ? near : instances;
     }
 
     /** Returns the tags of the matching instances, by service name. */
     public Map<String, Collection<String>> serviceTags(Predicate<Instance> filter) {
         Map<String, Collection<String>> tags = new TreeMap<>();
-        for (String name : node.services().names())
+        for (String name : serviceNames())
             for (Instance instance : instances(name))
-                if (filter.test(instance))
+                if (instance.service().name().equals(name) && filter.test(instance))
                     tags.computeIfAbsent(name, key -> new TreeSet<>())
                             .addAll(instance.service().tags());
         return tags;
