@@ -97,6 +97,10 @@
     </error-prone.checks>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.101.0</palantir-java-format.version>
+    <!-- Programs from conda-forge that tests run against: scripts/conda-program -->
+    <consul.version>1.7.3</consul.version>
+    <nomad.version>1.11.3</nomad.version>
+    <traefik.version>3.7.1</traefik.version>
     <javalin.version>7.3.0</javalin.version>
     <awaitility.version>4.4.0</awaitility.version>
     <playwright.version>1.64.0</playwright.version>
@@ -122,6 +126,7 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
+      <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>

@@ -23,7 +23,11 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cassandra</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bitcoin</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-agent</artifactId></dependency>
-    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId></dependency>
+    <dependency>
+      <groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId>
+      <exclusions><exclusion><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-examples</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope></dependency>

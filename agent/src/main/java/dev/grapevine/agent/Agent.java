@@ -1,6 +1,7 @@
 package dev.grapevine.agent;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.agent.api.AgentControl;
 import dev.grapevine.agent.api.Routes;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.dns.DnsResolver;
@@ -12,10 +13,10 @@ import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Route;
+import dev.grapevine.agent.keyring.ClusterKeyring;
+import dev.grapevine.agent.keyring.LocalKeyring;
 import dev.grapevine.core.Address;
-import dev.grapevine.runtime.HostName;
 import dev.grapevine.transport.EncryptionMode;
-import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -31,15 +32,24 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The daemon of one host: a cluster node, the host's services with their health checks, and the HTTP and DNS servers.
  */
-public final class Agent implements AutoCloseable {
+public final class Agent implements AutoCloseable, AgentControl {
+    private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
+
     private final Grapevine node;
+    private final Settings initial;
+    private final Supplier<Settings> loader;
+    private final ClusterKeyring keyring;
+    private volatile Consumer<Settings> onReload = settings -> {};
     private final List<AutoCloseable> resources = new ArrayList<>(); // closed in this order
     private final CountDownLatch terminated = new CountDownLatch(1);
     private String http = "off";
@@ -48,17 +58,23 @@ public final class Agent implements AutoCloseable {
     private @Nullable LocalServices services;
     private List<String> configuredServiceIds = List.of(); // ids of the services in the configuration file
 
-    private Agent(Grapevine node) {
+    private Agent(Grapevine node, LocalKeyring keys, Settings initial, Supplier<Settings> loader) {
         this.node = node;
+        this.initial = initial;
+        this.loader = loader;
+        boolean isEncrypted = !keys.keys().isEmpty()
+                && initial.getEnum("encryption-mode", EncryptionMode.class) == EncryptionMode.REQUIRE;
+        this.keyring = new ClusterKeyring(node, keys, isEncrypted);
     }
 
     /**
      * Starts an agent.
      *
+     * @param loader returns the current settings for each {@link #reload}
      * @throws IllegalArgumentException if a setting is invalid
      * @throws UncheckedIOException if an address or the data directory cannot be used
      */
-    public static Agent start(Settings settings) {
+    public static Agent start(Settings settings, Supplier<Settings> loader) {
         InetSocketAddress http = address(settings, "http.address", 8500);
         InetSocketAddress dns = address(settings, "dns.address", 8600);
         String token = settings.getString("http.token");
@@ -66,7 +82,8 @@ public final class Agent implements AutoCloseable {
         // Checked before the node starts, so that an agent that will exit does not join.
         Duration maxStale = settings.getDuration("max-stale");
         validatedServices(settings, settings.getBoolean("checks.scripts"));
-        Agent agent = new Agent(startNode(settings));
+        LocalKeyring keys = new LocalKeyring(settings.keys(), settings.dataDirectory());
+        Agent agent = new Agent(NodeFactory.start(settings, keys), keys, settings, loader);
         try {
             agent.open(settings, http, dns, token.isEmpty() ? null : token, maxStale);
             return agent;
@@ -77,51 +94,6 @@ public final class Agent implements AutoCloseable {
             agent.close();
             throw e;
         }
-    }
-
-    private static Grapevine startNode(Settings settings) {
-        try {
-            return builder(settings).start();
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(withSettingNames(e.getMessage()), e);
-        } catch (UncheckedIOException e) {
-            IOException cause = Objects.requireNonNull(e.getCause());
-            throw new UncheckedIOException(withSettingNames(cause.getMessage()), cause);
-        }
-    }
-
-    /** The library's errors name builder methods; an operator needs the names of the agent's settings. */
-    private static String withSettingNames(@Nullable String message) {
-        return String.valueOf(message)
-                .replace("an encryptionKey", "a key")
-                .replace("encryptionKey", "key")
-                .replace("encryptionMode", "encryption-mode")
-                .replace("maxPacketBytes", "max-packet-bytes")
-                .replace("allowPlaintext", "allow-plaintext")
-                .replace("dataDirectory", "data-directory");
-    }
-
-    private static Grapevine.Builder builder(Settings settings) {
-        String name = settings.getString("name");
-        Grapevine.Builder builder = Grapevine.builder(name.isEmpty() ? hostName() : name)
-                .cluster(settings.getString("cluster"))
-                .bind(settings.getString("bind"))
-                .transport(settings.getEnum("transport", TransportMode.class))
-                .maxPacketBytes(Math.clamp(settings.getLong("max-packet-bytes"), 0, Integer.MAX_VALUE))
-                .encryptionMode(settings.getEnum("encryption-mode", EncryptionMode.class))
-                .seeds(settings.getList("join").toArray(String[]::new))
-                .tags(settings.tags());
-        if (!settings.getString("advertise").isEmpty()) builder.advertise(settings.getString("advertise"));
-        if (!settings.getString("key").isEmpty()) builder.encryptionKey(settings.getString("key"));
-        if (settings.getBoolean("allow-plaintext")) builder.allowPlaintext();
-        if (!settings.getString("data-directory").isEmpty())
-            builder.dataDirectory(Path.of(settings.getString("data-directory")));
-        return builder;
-    }
-
-    private static String hostName() {
-        return HostName.find()
-                .orElseThrow(() -> new IllegalArgumentException("cannot determine the host name: set --name"));
     }
 
     private static @Nullable InetSocketAddress address(Settings settings, String name, int port) {
@@ -144,22 +116,19 @@ public final class Agent implements AutoCloseable {
             @Nullable String token,
             Duration maxStale)
             throws IOException {
-        String directory = settings.getString("data-directory");
-        if (!directory.isEmpty()) Files.createDirectories(Path.of(directory));
+        Path directory = settings.dataDirectory();
+        if (directory != null) Files.createDirectories(directory);
         Catalog catalog = new Catalog(
                 node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"), maxStale);
-        LocalServices local = new LocalServices(
-                node.services(),
-                settings.getBoolean("checks.scripts"),
-                directory.isEmpty() ? null : Path.of(directory));
+        LocalServices local = new LocalServices(node.services(), settings.getBoolean("checks.scripts"), directory);
         resources.add(local);
         services = local;
-        reload(settings);
+        apply(settings);
         local.removeStale(node.name());
         if (httpAddress != null) {
             Set<String> names = new HashSet<>(AuthFilter.localHostNames());
             names.addAll(settings.getList("http.names"));
-            List<Route> routes = new Routes(catalog, local, token != null).table();
+            List<Route> routes = new Routes(catalog, local, this, token != null).table();
             SSLContext tls = tls(settings);
             ApiServer api = listen(
                     "http.address = " + settings.getString("http.address"),
@@ -170,7 +139,7 @@ public final class Agent implements AutoCloseable {
         if (dnsAddress != null) {
             DnsServer server = listen(
                     "dns.address = " + settings.getString("dns.address"),
-                    () -> new DnsServer(dnsAddress, new DnsResolver(catalog, settings.getLong("dns.ttl"))));
+                    () -> new DnsServer(dnsAddress, new DnsResolver(catalog, settings.dns())));
             resources.add(server);
             dnsPort = server.port();
             dns = Address.of(dnsAddress.getAddress().getAddress(), dnsPort).toString();
@@ -197,12 +166,32 @@ public final class Agent implements AutoCloseable {
         }
     }
 
-    /**
-     * Applies the tags and services of new settings. All other settings need a restart.
-     *
-     * @throws IllegalArgumentException if a service or tag is invalid, in which case nothing changes
-     */
-    public synchronized void reload(Settings settings) {
+    /** Applies the tags, services and checks of the current configuration. */
+    @Override
+    public synchronized List<String> reload() {
+        Settings settings = loader.get();
+        apply(settings);
+        onReload.accept(settings);
+        List<String> needRestart = settings.changedSince(initial);
+        LOG.info(
+                "configuration reloaded{}",
+                needRestart.isEmpty() ? "" : "; restart the agent to change " + String.join(", ", needRestart));
+        return needRestart;
+    }
+
+    /** Sets a listener for the settings of each successful {@link #reload}. */
+    public void onReload(Consumer<Settings> listener) {
+        onReload = listener;
+    }
+
+    @Override
+    public ClusterKeyring keyring() {
+        if (initial.getBoolean("http.open") && initial.getString("http.token").isEmpty())
+            throw new HttpException(403, "keys are not served with http.open = true: set http.token");
+        return keyring;
+    }
+
+    private synchronized void apply(Settings settings) {
         LocalServices local = Objects.requireNonNull(services);
         List<Registration> configured = validatedServices(settings, local.allowsScripts());
         List<String> ids = configured.stream().map(Registration::serviceId).toList();
@@ -263,7 +252,7 @@ public final class Agent implements AutoCloseable {
             try {
                 resource.close();
             } catch (Exception e) {
-                LoggerFactory.getLogger(Agent.class).warn("failed to close {}", resource, e);
+                LOG.warn("failed to close {}", resource, e);
             }
         resources.clear();
         node.close();

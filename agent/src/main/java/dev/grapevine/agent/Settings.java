@@ -7,13 +7,16 @@ import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
+import dev.grapevine.agent.dns.DnsSettings;
 import dev.grapevine.agent.health.Registration;
 import dev.grapevine.agent.http.Json;
+import dev.grapevine.agent.keyring.Key;
 import dev.grapevine.core.GoDuration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -36,7 +39,11 @@ public final class Settings {
             transport = auto     # auto: UDP and TCP; tcp: no UDP socket is opened
             max-packet-bytes = 1400 # the largest UDP payload that path MTU discovery tries
             join = []            # seeds: HOST:PORT, or a name that stands for all its addresses
-            key = ""             # 32 bytes in Base64 or hex, equal on all members: grapevine keygen
+            profile = lan        # the failure detector's timeouts: local, lan or wan
+            probe-interval = ""  # overrides the profile's (lan: 1s)
+            suspicion-timeout = "" # overrides the profile's (lan: 400ms)
+            reap-failed-after = 72h # how long a failed member and its services stay listed
+            key = ""             # 32 bytes in Base64 or hex: grapevine keygen. Further keys, after commas, only decrypt
             encryption-mode = require # accept, prefer, require: the stages of switching encryption on
             allow-plaintext = false # run without a key on an address other than loopback
             data-directory = ""  # empty to persist nothing
@@ -52,6 +59,12 @@ public final class Settings {
             dns {
               address = "127.0.0.1:8600" # as Consul's; empty for none
               ttl = 0                    # seconds that clients may cache an answer
+              only-passing = false       # omit instances whose health is a warning
+              prefer-zone = false        # omit other zones while this agent's (tags.zone) has an instance
+            }
+            log {
+              level = info               # error, warn, info or debug
+              format = text              # or json: one object per line
             }
             keep-health-when-isolated = false # while no member is reachable, serve the last known health
             max-stale = 15s      # how long state may lag before reads without ?stale, and DNS, fail
@@ -88,7 +101,10 @@ public final class Settings {
                     .resolve();
             for (Map.Entry<String, ConfigValue> entry : defaults.entrySet())
                 checkType(merged, entry.getKey(), entry.getValue().valueType());
-            return new Settings(merged);
+            Settings settings = new Settings(merged);
+            settings.logLevel(); // a reload must fail before it changes anything
+            settings.logFormat();
+            return settings;
         } catch (ConfigException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
@@ -183,6 +199,48 @@ public final class Settings {
         return list;
     }
 
+    DnsSettings dns() {
+        return new DnsSettings(getLong("dns.ttl"), getBoolean("dns.only-passing"), getBoolean("dns.prefer-zone"));
+    }
+
+    /** Returns the configured keys, the primary one first. */
+    List<Key> keys() {
+        try {
+            return getString("key").isEmpty()
+                    ? List.of()
+                    : Arrays.stream(getString("key").split(",")).map(Key::parse).toList();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("key: " + e.getMessage(), e);
+        }
+    }
+
+    @Nullable
+    Path dataDirectory() {
+        return getString("data-directory").isEmpty() ? null : Path.of(getString("data-directory"));
+    }
+
+    /** The least severe messages that are logged. */
+    public enum LogLevel {
+        ERROR,
+        WARN,
+        INFO,
+        DEBUG
+    }
+
+    /** How log messages are written. */
+    public enum LogFormat {
+        TEXT,
+        JSON
+    }
+
+    public LogLevel logLevel() {
+        return getEnum("log.level", LogLevel.class);
+    }
+
+    public LogFormat logFormat() {
+        return getEnum("log.format", LogFormat.class);
+    }
+
     /** Returns the member's tags. */
     Map<String, String> tags() {
         Map<String, String> tags = new TreeMap<>();
@@ -205,12 +263,13 @@ public final class Settings {
         }
     }
 
-    /** Returns the changed settings that need a restart, which is all but tags and services. */
+    /** Returns the changed settings that need a restart, which is all but tags, services and logging. */
     public List<String> changedSince(Settings previous) {
         List<String> changed = new ArrayList<>();
         for (Map.Entry<String, ConfigValue> entry : config.entrySet()) {
             String name = entry.getKey();
             if (!name.startsWith("tags.")
+                    && !name.startsWith("log.")
                     && !name.equals("services")
                     && !entry.getValue().unwrapped().equals(previous.config.getAnyRef(name))) changed.add(name);
         }

@@ -1,6 +1,7 @@
 package dev.grapevine.cli;
 
 import dev.grapevine.cli.agent.AgentCommand;
+import dev.grapevine.cli.agent.KeyringCommand;
 import dev.grapevine.cli.demo.DemoCommand;
 import dev.grapevine.cli.doctor.DoctorCommand;
 import dev.grapevine.cli.inspect.InspectCommand;
@@ -8,6 +9,7 @@ import dev.grapevine.cli.inspect.MembersCommand;
 import dev.grapevine.cli.inspect.TopCommand;
 import dev.grapevine.cli.inspect.WatchCommand;
 import dev.grapevine.cli.inspect.WhyCommand;
+import dev.grapevine.cli.output.Logging;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.replay.ReplayCommand;
 import dev.grapevine.cli.sim.AdviseCommand;
@@ -53,6 +55,7 @@ import picocli.CommandLine.ParameterException;
             DoctorCommand.class,
             InspectCommand.class,
             KeygenCommand.class,
+            KeyringCommand.class,
             SerfCommand.class,
             DemoCommand.class,
             SimCommand.class,
@@ -83,6 +86,7 @@ public final class Main {
 
     /** Runs the command line and exits the process with its exit code. */
     public static void main(String[] args) {
+        Logging.forCommand();
         // serf parses its flags as Go does, so picocli only lists it in the help.
         if (args.length > 0 && args[0].equals(SerfCommand.NAME)) {
             SerfMain.main(List.of(args).subList(1, args.length).toArray(String[]::new));

@@ -74,13 +74,20 @@ class AgentIT {
     private final HttpClient http = HttpClient.newHttpClient();
     private final List<Agent> agents = new ArrayList<>();
 
+    private Settings reloaded;
+
+    private void reload(Agent agent, Settings settings) {
+        reloaded = settings;
+        agent.reload();
+    }
+
     private Agent start(String name, Map<String, Object> overrides) {
         Map<String, Object> options = new HashMap<>(Map.of(
                 "name", name, "bind", "127.0.0.1:0", "http.address", "127.0.0.1:0", "dns.address", "127.0.0.1:0"));
         if (!agents.isEmpty())
             options.put("join", List.of("127.0.0.1:" + agents.getFirst().node().port()));
         options.putAll(overrides);
-        Agent agent = Agent.start(Settings.of(options, null, Map.of()));
+        Agent agent = Agent.start(Settings.of(options, null, Map.of()), () -> reloaded);
         agents.add(agent);
         return agent;
     }
@@ -386,10 +393,10 @@ class AgentIT {
                 Map.<String, Object>of("Name", "x", "Prot", 80),
                 Map.<String, Object>of("Name", "x", "Check", Map.of("TCP", "x:1")))) {
             Settings settings = Settings.of(Map.of("services", List.of(fresh, bad)), null, Map.of());
-            assertThatThrownBy(() -> a.reload(settings)).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> reload(a, settings)).isInstanceOf(IllegalArgumentException.class);
         }
         Settings invalidWeight = Settings.of(Map.of("services", List.of(fresh), "tags.weight", "2.5"), null, Map.of());
-        assertThatThrownBy(() -> a.reload(invalidWeight)).hasMessageContaining("tag weight must be an integer");
+        assertThatThrownBy(() -> reload(a, invalidWeight)).hasMessageContaining("tag weight must be an integer");
         assertThatThrownBy(() -> Settings.of(Map.of("dns.ttl", "soon"), null, Map.of()))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(get(a, "/v1/agent/services").body()).contains("db").doesNotContain("fresh");
@@ -397,7 +404,7 @@ class AgentIT {
         Settings before = Settings.of(Map.of(), null, Map.of());
         Settings after = Settings.of(Map.of("services", List.of(fresh), "http.token", "x"), null, Map.of());
         assertThat(after.changedSince(before)).containsExactly("http.token");
-        a.reload(after);
+        reload(a, after);
         assertThat(get(a, "/v1/agent/services").body()).contains("fresh").doesNotContain("db");
     }
 

@@ -3,6 +3,8 @@ package dev.grapevine.system;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -14,6 +16,16 @@ public final class Prerequisites {
     /** Requires an executable, given by name or absolute path; {@code hint} says how to install it. */
     public static void requireProgram(String program, String hint) {
         require(isInstalled(program), program + " is not installed (" + hint + ")");
+    }
+
+    /** Returns the path of a program from conda-forge, which {@code scripts/conda-program} installs if it is missing. */
+    public static String condaProgram(String name) throws IOException, InterruptedException {
+        Process script = new ProcessBuilder("../scripts/conda-program", name)
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        require(script.waitFor() == 0, output);
+        return output.lines().toList().getLast();
     }
 
     public static void require(boolean available, String message) {

@@ -3,20 +3,20 @@ package dev.grapevine.agent.api;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
-import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.agent.api.Consul.AgentService;
 import dev.grapevine.agent.api.Consul.CatalogService;
 import dev.grapevine.agent.api.Consul.CheckStatus;
 import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.Host;
+import dev.grapevine.agent.catalog.Instance;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -46,8 +46,8 @@ final class CatalogEndpoints {
         return queryCluster(
                 request,
                 Catalog.NODES,
-                () -> selectMembers(request).stream()
-                        .map(member -> Consul.Node.of(member, catalog))
+                () -> selectHosts(request).stream()
+                        .map(host -> Consul.Node.of(host, catalog))
                         .filter(Consul.filter(request))
                         .toList());
     }
@@ -64,7 +64,7 @@ final class CatalogEndpoints {
     Response services(Request request) throws InterruptedException {
         Predicate<Object> filter = Consul.filter(request);
         boolean hasFilter = !request.query("filter").isEmpty();
-        Predicate<Instance> selected = instance -> matchesNodeMeta(request, instance.node())
+        Predicate<Instance> selected = instance -> matchesNodeMeta(request, instance.host())
                 && (!hasFilter || filter.test(CatalogService.of(instance, catalog)));
         // Any change to an instance can change what a filter selects.
         String resource = hasFilter || request.has("node-meta") ? Catalog.CHECKS : Catalog.SERVICES;
@@ -86,7 +86,7 @@ final class CatalogEndpoints {
 
     Response serviceChecks(Request request) throws InterruptedException {
         return queryInstances(
-                request, instance -> CheckStatus.ofService(instance.node().name(), instance.service()).stream());
+                request, instance -> CheckStatus.ofService(instance.host().name(), instance.service()).stream());
     }
 
     Response nodeChecks(Request request) throws InterruptedException {
@@ -94,7 +94,7 @@ final class CatalogEndpoints {
         return queryCluster(
                 request,
                 Catalog.CHECKS,
-                () -> node.member(name).stream()
+                () -> catalog.host(name).stream()
                         .flatMap(this::checksOf)
                         .filter(Consul.filter(request))
                         .toList());
@@ -105,7 +105,7 @@ final class CatalogEndpoints {
         return queryCluster(
                 request,
                 Catalog.CHECKS,
-                () -> selectMembers(request).stream()
+                () -> selectHosts(request).stream()
                         .flatMap(this::checksOf)
                         .filter(check -> state.equals("any") || state.equals(check.status()))
                         .filter(Consul.filter(request))
@@ -127,10 +127,9 @@ final class CatalogEndpoints {
         return queryCluster(
                 request,
                 Catalog.CHECKS,
-                () -> node.member(name)
-                        .map(member -> new Consul.CatalogNode(
-                                Consul.Node.of(member, catalog),
-                                formatServices.apply(node.services().of(name))))
+                () -> catalog.host(name)
+                        .map(host -> new Consul.CatalogNode(
+                                Consul.Node.of(host, catalog), formatServices.apply(catalog.servicesOf(host))))
                         .orElse(null));
     }
 
@@ -138,7 +137,7 @@ final class CatalogEndpoints {
     private Response queryInstances(Request request, Function<Instance, Stream<?>> toDocuments)
             throws InterruptedException {
         String service = request.pathParam();
-        return BlockingQuery.read(catalog, request, service, () -> {
+        return BlockingQuery.read(catalog, request, service.toLowerCase(Locale.ROOT), () -> {
             List<?> documents = selectInstances(request, service).stream()
                     .flatMap(toDocuments)
                     .filter(Consul.filter(request))
@@ -148,18 +147,18 @@ final class CatalogEndpoints {
         });
     }
 
-    private Stream<CheckStatus> checksOf(Member member) {
+    private Stream<CheckStatus> checksOf(Host host) {
         return Stream.concat(
-                Stream.of(CheckStatus.ofNode(member, node)),
-                node.services().of(member.name()).stream()
-                        .flatMap(service -> CheckStatus.ofService(member.name(), service).stream()));
+                Stream.of(CheckStatus.ofNode(host, node)),
+                catalog.servicesOf(host).stream()
+                        .flatMap(service -> CheckStatus.ofService(host.name(), service).stream()));
     }
 
-    private List<Member> selectMembers(Request request) {
-        List<Member> members = node.members().stream()
-                .filter(member -> member.status() != Status.LEFT && matchesNodeMeta(request, member))
+    private List<Host> selectHosts(Request request) {
+        List<Host> hosts = catalog.hosts().stream()
+                .filter(host -> matchesNodeMeta(request, host))
                 .toList();
-        return sortByRtt(request, members, Member::name);
+        return sortByRtt(request, hosts, Host::name);
     }
 
     private List<Instance> selectInstances(Request request, String service) {
@@ -167,9 +166,9 @@ final class CatalogEndpoints {
                 request.queries("tag").stream().filter(tag -> !tag.isEmpty()).toList();
         List<Instance> instances = catalog.instances(service).stream()
                 .filter(instance ->
-                        instance.service().tags().containsAll(tags) && matchesNodeMeta(request, instance.node()))
+                        tags.stream().allMatch(instance::hasTag) && matchesNodeMeta(request, instance.host()))
                 .toList();
-        return sortByRtt(request, instances, instance -> instance.node().name());
+        return sortByRtt(request, instances, instance -> instance.host().name());
     }
 
     /** Sorts by the estimated round-trip time from the node in the {@code near} parameter, if there is one. */
@@ -192,11 +191,10 @@ final class CatalogEndpoints {
                 .join();
     }
 
-    private static boolean matchesNodeMeta(Request request, Member member) {
+    private static boolean matchesNodeMeta(Request request, Host host) {
         for (String meta : request.queries("node-meta")) {
             String[] keyAndValue = meta.split(":", 2);
-            if (keyAndValue.length < 2
-                    || !keyAndValue[1].equals(member.tags().asMap().get(keyAndValue[0]))) return false;
+            if (keyAndValue.length < 2 || !keyAndValue[1].equals(host.meta().get(keyAndValue[0]))) return false;
         }
         return true;
     }

@@ -5,11 +5,11 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
-import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.Host;
+import dev.grapevine.agent.catalog.Instance;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.math.BigInteger;
@@ -74,17 +74,17 @@ final class Consul {
             Map<String, String> meta,
             long createIndex,
             long modifyIndex) {
-        static Node of(Member member, Catalog catalog) {
-            String address = member.address().host();
+        static Node of(Host host, Catalog catalog) {
+            String address = host.address();
             Map<String, String> tagged = new TreeMap<>(Map.of("lan", address, "wan", address));
-            for (Address own : member.addresses()) tagged.put(own.v6() ? "lan_ipv6" : "lan_ipv4", own.host());
+            for (String own : host.addresses()) tagged.put(own.contains(":") ? "lan_ipv6" : "lan_ipv4", own);
             return new Node(
-                    nodeId(member.name()),
-                    member.name(),
+                    nodeId(host.name()),
+                    host.name(),
                     address,
                     catalog.datacenter(),
                     tagged,
-                    member.tags().asMap(),
+                    host.meta(),
                     1,
                     catalog.index().index(Catalog.NODES));
         }
@@ -141,7 +141,7 @@ final class Consul {
         static CatalogService of(Instance instance, Catalog catalog) {
             Service service = instance.service();
             return new CatalogService(
-                    Node.of(instance.node(), catalog),
+                    Node.of(instance.host(), catalog),
                     service.id(),
                     service.name(),
                     service.tags(),
@@ -188,7 +188,7 @@ final class Consul {
         }
 
         /** Returns the node's liveness check. For a node that is down, its output is the failure evidence. */
-        static CheckStatus ofNode(Member member, Grapevine local) {
+        static CheckStatus ofNode(Host member, Grapevine local) {
             boolean live = member.isLive();
             return new CheckStatus(
                     member.name(),
@@ -209,9 +209,9 @@ final class Consul {
     record ServiceEntry(Node node, AgentService service, List<CheckStatus> checks) {
         static ServiceEntry of(Instance instance, Catalog catalog) {
             List<CheckStatus> checks = new ArrayList<>();
-            checks.add(CheckStatus.ofNode(instance.node(), catalog.node()));
-            checks.addAll(CheckStatus.ofService(instance.node().name(), instance.service()));
-            return new ServiceEntry(Node.of(instance.node(), catalog), AgentService.of(instance.service()), checks);
+            checks.add(CheckStatus.ofNode(instance.host(), catalog.node()));
+            checks.addAll(CheckStatus.ofService(instance.host().name(), instance.service()));
+            return new ServiceEntry(Node.of(instance.host(), catalog), AgentService.of(instance.service()), checks);
         }
     }
 

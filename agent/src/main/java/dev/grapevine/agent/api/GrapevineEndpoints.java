@@ -170,7 +170,7 @@ final class GrapevineEndpoints {
                 name,
                 catalog.instances(name).stream()
                         .map(instance -> new InstanceInfo(
-                                instance.node().name(),
+                                instance.host().name(),
                                 instance.service().id(),
                                 instance.address(),
                                 instance.service().port(),

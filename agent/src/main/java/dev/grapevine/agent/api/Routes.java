@@ -25,6 +25,7 @@ import java.util.List;
 public final class Routes {
     private final Catalog catalog;
     private final AgentEndpoints agent;
+    private final OperatorEndpoints operator;
     private final CatalogEndpoints cluster;
     private final KvEndpoints kv;
     private final EventEndpoints events;
@@ -36,9 +37,10 @@ public final class Routes {
      *
      * @param authenticated whether clients must present a token, without which they may not register script checks
      */
-    public Routes(Catalog catalog, LocalServices services, boolean authenticated) {
+    public Routes(Catalog catalog, LocalServices services, AgentControl control, boolean authenticated) {
         this.catalog = catalog;
         this.agent = new AgentEndpoints(catalog, services, authenticated);
+        this.operator = new OperatorEndpoints(catalog, control);
         this.cluster = new CatalogEndpoints(catalog);
         this.kv = new KvEndpoints(catalog);
         this.events = new EventEndpoints(catalog);
@@ -54,6 +56,9 @@ public final class Routes {
                 consul(ANY, "/v1/agent/metrics", metrics::get),
                 consul(ANY, "/v1/agent/join/<address>", agent::join),
                 consul(ANY, "/v1/agent/force-leave/<node>", agent::forceLeave),
+                new Route(WRITE, "/v1/agent/leave", operator::leave),
+                consul(WRITE, "/v1/agent/reload", operator::reload),
+                consul(ANY, "/v1/operator/keyring", operator::keyring),
                 consul(ANY, "/v1/agent/services", agent::services),
                 consul(WRITE, "/v1/agent/service/register", agent::registerService),
                 consul(WRITE, "/v1/agent/service/deregister/<id>", agent::deregisterService),

@@ -2,185 +2,188 @@ package dev.grapevine.agent.dns;
 
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
-import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.agent.catalog.Catalog;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
-import java.io.ByteArrayOutputStream;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
+import dev.grapevine.agent.catalog.Host;
+import dev.grapevine.agent.catalog.Instance;
 import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
+import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
-import org.xbill.DNS.AAAARecord;
-import org.xbill.DNS.ARecord;
-import org.xbill.DNS.CNAMERecord;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
-import org.xbill.DNS.SOARecord;
-import org.xbill.DNS.SRVRecord;
+import org.xbill.DNS.ReverseMap;
 import org.xbill.DNS.Section;
-import org.xbill.DNS.TextParseException;
 import org.xbill.DNS.Type;
 
 /**
  * Resolves {@code web.service}, {@code v2.web.service}, {@code _web._tcp.service} (RFC 2782) and {@code a.node} in the
- * zones {@code grapevine} and {@code consul}. Returns only instances that are not critical, in random order.
+ * zones {@code grapevine} and {@code consul}, and the addresses of hosts and services in the reverse zones.
  */
 public final class DnsResolver {
-    private static final int MAX_INSTANCES = 100; // per response; more would not fit
-    private static final int MAX_TXT_BYTES = 255;
+    private static final Name CONSUL = Name.fromConstantString("consul.");
+    private static final List<Name> ZONES = List.of(Name.fromConstantString("grapevine."), CONSUL);
+    private static final List<Name> REVERSE_ZONES =
+            List.of(Name.fromConstantString("in-addr.arpa."), Name.fromConstantString("ip6.arpa."));
+    private static final int MAX_ALIASES = 3; // a service's address may be the name of another service
 
-    private static final Pattern HOST = Pattern.compile("[\\w-]{1,63}(\\.[\\w-]{1,63})*\\.?");
-
-    private final Catalog catalog;
-    private final long ttlSeconds;
-    private final List<Name> zones;
-
-    public DnsResolver(Catalog catalog, long ttlSeconds) {
-        this.catalog = catalog;
-        this.ttlSeconds = ttlSeconds;
-        this.zones = List.of(name("grapevine."), name("consul."));
-    }
-
-    private static Name name(String text) {
-        try {
-            return Name.fromString(text);
-        } catch (TextParseException malformed) {
-            throw new IllegalArgumentException(malformed);
+    /** @param aliases how many CNAME records have led here */
+    private record Question(Name name, int type, Name zone, int aliases) {
+        boolean wants(int recordType) {
+            return type == recordType || type == Type.ANY;
         }
     }
 
-    /** Adds the records and the response code for a question to {@code response}. */
-    void resolve(Record question, Message response) {
-        Name queryName = question.getName();
-        Name zone = zones.stream().filter(queryName::subdomain).findFirst().orElse(null);
+    private final Catalog catalog;
+    private final DnsSettings settings;
+    private final Records records;
+
+    public DnsResolver(Catalog catalog, DnsSettings settings) {
+        this.catalog = catalog;
+        this.settings = settings;
+        this.records = new Records(settings.ttlSeconds());
+    }
+
+    /**
+     * Adds the records and the response code for a question to {@code response}.
+     *
+     * @param client identifies who asks, and so which records a truncated answer has
+     */
+    void resolve(Record question, Message response, int maxBytes, int client) {
+        Name name = question.getName();
+        Name zone = zoneOf(name, ZONES);
+        boolean isReverse = zone == null && zoneOf(name, REVERSE_ZONES) != null;
         // No recursion, and no zone transfers.
-        if (zone == null
+        if (zone == null && !isReverse
                 || question.getDClass() != DClass.IN
                 || List.of(Type.AXFR, Type.IXFR).contains(question.getType())) {
             response.getHeader().setRcode(Rcode.REFUSED);
             return;
         }
+        Answer answer = new Answer();
+        Question asked = new Question(name, question.getType(), zone == null ? CONSUL : zone, 0);
+        boolean exists = isReverse ? resolveReverse(asked, answer) : resolve(asked, answer);
         response.getHeader().setFlag(Flags.AA);
-        boolean exists = queryName.equals(zone) || resolve(question, labels(queryName, zone), zone, response);
         if (!catalog.canServe(exists) || catalog.isTooStale(catalog.node().health())) {
-            response.removeAllRecords(Section.ANSWER);
-            response.removeAllRecords(Section.ADDITIONAL);
             response.getHeader().setRcode(Rcode.SERVFAIL);
             return;
         }
         if (!exists) response.getHeader().setRcode(Rcode.NXDOMAIN);
-        if (queryName.equals(zone) && question.getType() == Type.SOA)
-            response.addRecord(soaRecord(zone), Section.ANSWER);
-        if (response.getSection(Section.ANSWER).isEmpty()) response.addRecord(soaRecord(zone), Section.AUTHORITY);
+        if (answer.isEmpty() && zone != null) response.addRecord(records.soa(zone), Section.AUTHORITY);
+        answer.writeTo(
+                response, maxBytes, (long) client << 32 ^ catalog.node().name().hashCode());
     }
 
-    private static List<String> labels(Name queryName, Name zone) {
+    private static @Nullable Name zoneOf(Name name, List<Name> zones) {
+        return zones.stream().filter(name::subdomain).findFirst().orElse(null);
+    }
+
+    /** Adds the records for a name inside a zone. Returns false if the name does not exist. */
+    private boolean resolve(Question question, Answer answer) {
         List<String> labels = new ArrayList<>();
-        for (int i = 0; i < queryName.labels() - zone.labels(); i++)
-            labels.add(queryName.getLabelString(i).toLowerCase(Locale.ROOT));
-        return labels;
-    }
-
-    /** Adds the records for a name inside the zone. Returns false if the name does not exist. */
-    private boolean resolve(Record question, List<String> labels, Name zone, Message response) {
-        int last = labels.size() - 1;
-        if (labels.get(last).equals(catalog.datacenter().toLowerCase(Locale.ROOT)) && --last < 0) return true;
-        List<String> prefix = labels.subList(0, last);
+        for (int i = 0; i < question.name().labels() - question.zone().labels(); i++)
+            labels.add(question.name().getLabelString(i).toLowerCase(Locale.ROOT));
+        if (labels.isEmpty()) return resolveApex(question, answer);
+        if (labels.getLast().equalsIgnoreCase(catalog.datacenter())) labels.removeLast();
+        if (labels.isEmpty()) return true;
+        if (labels.getLast().startsWith("_")) return resolveService(question, labels, answer); // _web._tcp.consul
+        String kind = labels.removeLast();
         // Empty non-terminals must exist: with QNAME minimisation (RFC 9156), a resolver stops at NXDOMAIN.
-        if (prefix.isEmpty()) return List.of("service", "node", "addr").contains(labels.get(last));
-        return switch (labels.get(last)) {
-            case "service" -> resolveService(question, prefix, zone, response);
-            case "node" -> resolveNode(question, String.join(".", prefix), response);
-            case "addr" -> address(question, prefix, response);
+        if (labels.isEmpty()) return List.of("service", "node", "addr").contains(kind);
+        return switch (kind) {
+            case "service" -> resolveService(question, labels, answer);
+            case "node" -> resolveHost(question, String.join(".", labels), answer);
+            case "addr" -> resolveEncodedAddress(question, labels, answer);
             default -> false;
         };
     }
 
-    private boolean resolveService(Record question, List<String> labels, Name zone, Message response) {
-        List<Instance> instances = find(String.join(".", labels), null);
-        if (instances.isEmpty() && labels.size() == 2) {
-            String first = labels.getFirst();
-            String second = labels.getLast();
-            if (!first.startsWith("_") || !second.startsWith("_")) instances = find(second, first);
-            else instances = find(first.substring(1), second.equals("_tcp") ? null : second.substring(1));
-        }
+    private boolean resolveApex(Question question, Answer answer) {
+        if (question.type() == Type.SOA) answer.add(records.soa(question.zone()));
+        if (question.type() == Type.NS)
+            catalog.host(catalog.node().name()).ifPresent(self -> {
+                Name server = target(self, self.addresses(), question.zone(), answer);
+                if (server != null) answer.add(records.ns(question.zone(), server));
+            });
+        return true;
+    }
+
+    private boolean resolveService(Question question, List<String> labels, Answer answer) {
+        List<Instance> instances = select(labels);
         if (instances.isEmpty())
             return labels.size() == 1 && labels.getFirst().startsWith("_"); // the parent of _web._tcp
-        Collections.shuffle(instances);
-        for (Instance instance : instances.subList(0, Math.min(MAX_INSTANCES, instances.size()))) {
-            String host = host(instance);
-            if (question.getType() != Type.SRV) {
-                for (String each : hosts(instance.node(), host)) addAddress(question, each, response);
-                continue;
-            }
-            Service service = instance.service();
-            Name target = target(instance, host, zone);
+        if (question.type() != Type.SRV) {
+            addAddresses(
+                    question,
+                    instances.stream()
+                            .flatMap(instance -> addresses(instance).stream())
+                            .toList(),
+                    answer);
+            return true;
+        }
+        for (Instance instance : instances) {
+            Name target = target(instance.host(), addresses(instance), question.zone(), answer);
             if (target == null) continue; // one unusable address must not hide the other instances
-            response.addRecord(
-                    new SRVRecord(
-                            question.getName(), DClass.IN, ttlSeconds, 1, service.weight(), service.port(), target),
-                    Section.ANSWER);
-            boolean isNodeName = target.subdomain(name("node." + zone));
-            for (String each : isNodeName ? hosts(instance.node(), host) : List.of(host)) {
-                byte[] ip = ipLiteral(each);
-                if (ip != null) add(address(target, ip), response, Section.ADDITIONAL);
-            }
+            Service service = instance.service();
+            int weight = instance.health() == Health.PASSING ? service.weight() : service.warningWeight();
+            answer.add(records.srv(question.name(), weight, service.port(), target));
         }
         return true;
     }
 
-    private List<Instance> find(String name, @Nullable String tag) {
-        List<Instance> candidates = catalog.instances(name);
-        if (candidates.isEmpty()) { // DNS names are case-insensitive
-            for (String service : catalog.node().services().names())
-                if (service.equalsIgnoreCase(name)) candidates = catalog.instances(service);
+    /** Returns the instances that the labels name: {@code _service._tag}, or a service after an optional tag. */
+    private List<Instance> select(List<String> labels) {
+        String first = labels.getFirst();
+        String last = labels.getLast();
+        if (labels.size() == 2 && first.startsWith("_") && last.startsWith("_"))
+            return usable(first.substring(1), last.equals("_tcp") ? "" : last.substring(1));
+        // Both the tag and the service may contain dots.
+        for (int start = 0; start < labels.size(); start++) {
+            List<Instance> instances = usable(
+                    String.join(".", labels.subList(start, labels.size())), String.join(".", labels.subList(0, start)));
+            if (!instances.isEmpty()) return instances;
         }
-        List<Instance> instances = new ArrayList<>();
-        for (Instance instance : candidates)
-            if (instance.health() != Health.CRITICAL
-                    && (tag == null || instance.service().tags().stream().anyMatch(tag::equalsIgnoreCase)))
-                instances.add(instance);
-        return preferAlive(instances);
+        return List.of();
+    }
+
+    private List<Instance> usable(String service, String tag) {
+        Health worst = settings.onlyPassing() ? Health.PASSING : Health.WARNING;
+        List<Instance> instances = preferAlive(catalog.instances(service).stream()
+                .filter(instance -> instance.health().compareTo(worst) <= 0 && (tag.isEmpty() || instance.hasTag(tag)))
+                .toList());
+        return settings.preferZone() ? catalog.preferOwnZone(instances, instance -> true) : instances;
     }
 
     /**
      * Omits instances on suspect members unless there are no others, since a failure declaration takes several seconds.
      */
     static List<Instance> preferAlive(List<Instance> instances) {
-        List<Instance> alive = new ArrayList<>(instances);
-        alive.removeIf(instance -> instance.node().status() != Status.ALIVE);
+        List<Instance> alive = instances.stream()
+                .filter(instance -> !instance.host().isSuspect())
+                .toList();
         return alive.isEmpty() ? instances : alive;
     }
 
     /**
-     * Returns the host of an instance. If it registered its own host name, which not every resolver can look up,
-     * returns the member's address instead.
+     * Returns the IP addresses or the host name of an instance. If it registered its host's own name, which not every
+     * resolver can look up, returns the host's addresses instead.
      */
-    static String host(Instance instance) {
+    static List<String> addresses(Instance instance) {
         String address = instance.address();
-        return ipLiteral(address) == null
-                        && firstLabel(address)
-                                .equalsIgnoreCase(firstLabel(instance.node().name()))
-                ? instance.node().address().host()
-                : address;
-    }
-
-    /** Returns {@code host}, and the member's alternate address if {@code host} is the member's own. */
-    private static List<String> hosts(Member member, String host) {
-        if (!host.equals(member.address().host())) return List.of(host);
-        return member.addresses().stream().map(dev.grapevine.core.Address::host).toList();
+        Host host = instance.host();
+        boolean isHostName = host.member() != null
+                && Records.ip(address) == null
+                && zoneOf(Objects.requireNonNullElse(Records.name(address, Name.root), Name.root), ZONES) == null
+                && firstLabel(address).equalsIgnoreCase(firstLabel(host.name()));
+        return isHostName || address.equals(host.address()) ? host.addresses() : List.of(address);
     }
 
     private static String firstLabel(String name) {
@@ -188,104 +191,85 @@ public final class DnsResolver {
         return dot < 0 ? name : name.substring(0, dot);
     }
 
-    /** Returns the SRV target: the node's name, or a name that encodes the address; null if there is no valid one. */
-    private static @Nullable Name target(Instance instance, String host, Name zone) {
-        byte[] ip = ipLiteral(host);
-        if (ip == null) return host(host, Name.root);
-        Name node = host.equals(instance.node().address().host())
-                ? host(instance.node().name() + ".node", zone)
-                : null;
-        return node != null ? node : host(HexFormat.of().formatHex(ip) + ".addr", zone);
+    /**
+     * Returns a name for the addresses, and adds them to the additional section. It is the host's name, or one that
+     * encodes the address; null if there is no valid one.
+     */
+    private @Nullable Name target(Host host, List<String> addresses, Name zone, Answer answer) {
+        byte[] ip = Records.ip(addresses.getFirst());
+        if (ip == null) return Records.name(addresses.getFirst(), Name.root);
+        Name target = addresses.equals(host.addresses()) ? qualified(host.name() + ".node", zone) : null;
+        List<String> named = target == null ? addresses.subList(0, 1) : addresses;
+        if (target == null) target = qualified(HexFormat.of().formatHex(ip) + ".addr", zone);
+        if (target == null) return null;
+        for (String address : named)
+            answer.addAdditional(records.address(target, Objects.requireNonNull(Records.ip(address))));
+        return target;
     }
 
-    /** Converts a name chosen by a member; returns null if it is not a valid host name. */
-    private static @Nullable Name host(String text, Name zone) {
-        if (!HOST.matcher(text).matches()) return null;
+    private @Nullable Name qualified(String name, Name zone) {
+        Name withDatacenter = Records.name(name + "." + catalog.datacenter(), zone);
+        return withDatacenter != null ? withDatacenter : Records.name(name, zone);
+    }
+
+    /** Adds the IP addresses. A CNAME excludes all other records (RFC 1034), so host names count only if there are none. */
+    private void addAddresses(Question question, List<String> addresses, Answer answer) {
+        List<byte[]> ips =
+                addresses.stream().map(Records::ip).filter(Objects::nonNull).toList();
+        for (byte[] ip : ips) addAddress(question, ip, answer);
+        if (!ips.isEmpty()) return;
+        List<Name> names = addresses.stream()
+                .map(address -> Records.name(address, Name.root))
+                .filter(name -> name != null && !name.equals(question.name()))
+                .toList();
+        if (names.isEmpty()) return;
+        Name alias = names.get(ThreadLocalRandom.current().nextInt(names.size()));
+        answer.addAlias(records.cname(question.name(), alias));
+        Name zone = zoneOf(alias, ZONES);
+        if (zone != null && question.aliases() < MAX_ALIASES && question.type() != Type.CNAME)
+            resolve(new Question(alias, question.type(), zone, question.aliases() + 1), answer);
+    }
+
+    private void addAddress(Question question, byte[] ip, Answer answer) {
+        Record address = records.address(question.name(), ip);
+        if (question.wants(address.getType())) answer.add(address);
+    }
+
+    private boolean resolveHost(Question question, String name, Answer answer) {
+        Host host = catalog.host(name).filter(Host::isLive).orElse(null);
+        if (host == null) return false;
+        if (question.type() != Type.TXT) addAddresses(question, host.addresses(), answer);
+        if (question.wants(Type.TXT) && (question.type() == Type.TXT || Records.ip(host.address()) != null))
+            host.meta().forEach((key, value) -> answer.add(records.txt(question.name(), key + "=" + value)));
+        return true;
+    }
+
+    private boolean resolveEncodedAddress(Question question, List<String> labels, Answer answer) {
+        if (labels.size() != 1 || !labels.getFirst().matches("[0-9a-f]{8}|[0-9a-f]{32}")) return false;
+        addAddress(question, HexFormat.of().parseHex(labels.getFirst()), answer);
+        return true;
+    }
+
+    /** Names the hosts that have an address, or else the services. */
+    private boolean resolveReverse(Question question, Answer answer) {
+        byte[] ip;
         try {
-            return Name.fromString(text, text.endsWith(".") ? null : zone);
-        } catch (TextParseException tooLong) {
-            return null;
-        }
-    }
-
-    private boolean resolveNode(Record question, String name, Message response) {
-        for (Member member : catalog.node().members()) {
-            if (!member.name().equalsIgnoreCase(name) || !member.isLive()) continue;
-            for (String host : hosts(member, member.address().host())) addAddress(question, host, response);
-            if (question.getType() == Type.TXT)
-                member.tags()
-                        .asMap()
-                        .forEach((key, value) ->
-                                response.addRecord(txtRecord(question.getName(), key + "=" + value), Section.ANSWER));
-            return true;
-        }
-        return false;
-    }
-
-    /** Returns a TXT record, split into length-prefixed strings of at most 255 bytes (RFC 1035, section 3.3.14). */
-    private Record txtRecord(Name name, String text) {
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        ByteArrayOutputStream parts = new ByteArrayOutputStream();
-        for (int offset = 0; offset < bytes.length; offset += MAX_TXT_BYTES) {
-            int length = Math.min(MAX_TXT_BYTES, bytes.length - offset);
-            parts.write(length);
-            parts.write(bytes, offset, length);
-        }
-        return Record.newRecord(name, Type.TXT, DClass.IN, ttlSeconds, parts.toByteArray());
-    }
-
-    private boolean address(Record question, List<String> labels, Message response) {
-        try {
-            if (labels.size() != 1) return false;
-            byte[] ip = HexFormat.of().parseHex(labels.getFirst());
-            if (ip.length != 4 && ip.length != 16) return false;
-            addAddress(question, address(question.getName(), ip), response);
-            return true;
-        } catch (IllegalArgumentException malformed) {
+            ip = ReverseMap.fromName(question.name()).getAddress();
+        } catch (UnknownHostException notAnAddress) {
             return false;
         }
-    }
-
-    private void addAddress(Record question, String host, Message response) {
-        byte[] ip = ipLiteral(host);
-        if (ip != null) {
-            addAddress(question, address(question.getName(), ip), response);
-            return;
-        }
-        // A CNAME cannot be combined with other records (RFC 1034).
-        Name alias = host(host, Name.root);
-        if (alias != null && response.getSection(Section.ANSWER).isEmpty())
-            response.addRecord(new CNAMERecord(question.getName(), DClass.IN, ttlSeconds, alias), Section.ANSWER);
-    }
-
-    private static void addAddress(Record question, Record address, Message response) {
-        boolean requested = question.getType() == Type.ANY || question.getType() == address.getType();
-        if (requested && !response.findRRset(question.getName(), Type.CNAME, Section.ANSWER))
-            add(address, response, Section.ANSWER);
-    }
-
-    private static void add(Record record, Message response, int section) {
-        if (!response.findRecord(record, section)) response.addRecord(record, section);
-    }
-
-    private Record address(Name name, byte[] ip) {
-        try {
-            InetAddress address = InetAddress.getByAddress(ip);
-            return ip.length == 4
-                    ? new ARecord(name, DClass.IN, ttlSeconds, address)
-                    : new AAAARecord(name, DClass.IN, ttlSeconds, address);
-        } catch (UnknownHostException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static byte @Nullable [] ipLiteral(String host) {
-        dev.grapevine.core.Address address = dev.grapevine.core.Address.parse(host, 1);
-        return address == null ? null : address.ip();
-    }
-
-    private Record soaRecord(Name zone) {
-        Name host = name("ns." + zone);
-        return new SOARecord(zone, DClass.IN, ttlSeconds, host, name("hostmaster." + zone), 1, 3_600, 600, 86_400, 0);
+        List<Name> names = new ArrayList<>();
+        List<Host> hosts = catalog.hosts();
+        for (Host host : hosts)
+            if (host.isLive() && host.addresses().stream().anyMatch(address -> Arrays.equals(ip, Records.ip(address))))
+                names.add(qualified(host.name() + ".node", question.zone()));
+        if (names.isEmpty())
+            for (Host host : hosts)
+                for (Service service : catalog.servicesOf(host))
+                    if (Arrays.equals(ip, Records.ip(service.address())))
+                        names.add(Records.name(service.name() + ".service", question.zone()));
+        names.removeIf(Objects::isNull);
+        if (question.wants(Type.PTR)) for (Name name : names) answer.add(records.ptr(question.name(), name));
+        return !names.isEmpty();
     }
 }

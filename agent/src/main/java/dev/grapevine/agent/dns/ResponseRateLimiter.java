@@ -20,7 +20,7 @@ final class ResponseRateLimiter {
     private long currentSecond;
 
     /** Returns the response, or a truncated one if the client's network is over its budget. */
-    byte[] limit(InetAddress client, int queryBytes, byte[] response, long nowNanos) {
+    synchronized byte[] limit(InetAddress client, int queryBytes, byte[] response, long nowNanos) {
         if (client.isLoopbackAddress() || response.length <= queryBytes) return response;
         long now = nowNanos / 1_000_000_000;
         if (now != currentSecond) Arrays.fill(sentBytes, 0);

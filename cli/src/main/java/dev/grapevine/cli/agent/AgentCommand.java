@@ -4,6 +4,7 @@ import dev.grapevine.agent.Agent;
 import dev.grapevine.agent.Settings;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.KeyOptions;
+import dev.grapevine.cli.output.Logging;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.runtime.Signals;
@@ -14,8 +15,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -45,7 +49,11 @@ public final class AgentCommand implements Callable<Integer> {
     @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: default).")
     private @Nullable String cluster;
 
-    @Option(names = "--key-file", paramLabel = "FILE", description = KeyOptions.HELP)
+    @Option(
+            names = "--key-file",
+            paramLabel = "FILE",
+            description =
+                    "A file with the cluster's key; keys on further lines only decrypt (default: the variable GRAPEVINE_KEY).")
     private @Nullable Path keyFile;
 
     @Option(
@@ -97,6 +105,27 @@ public final class AgentCommand implements Callable<Integer> {
     @Option(names = "--config", paramLabel = "FILE", description = "A configuration file, in HOCON or JSON.")
     private @Nullable Path configFile;
 
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description = "Where services, checks and keys survive a restart.")
+    private @Nullable String dataDirectory;
+
+    @Option(
+            names = "--profile",
+            paramLabel = "NAME",
+            description = "The failure detector's timeouts: local, lan (default) or wan.")
+    private @Nullable String profile;
+
+    @Option(names = "--log-level", paramLabel = "LEVEL", description = "error, warn, info (default) or debug.")
+    private @Nullable String logLevel;
+
+    @Option(
+            names = "--log-format",
+            paramLabel = "text|json",
+            description = "How the log on stderr is written (default: text).")
+    private @Nullable String logFormat;
+
     @Option(names = "--print-config", description = "Print every setting with its value and source, and exit.")
     private boolean printConfig;
 
@@ -107,11 +136,12 @@ public final class AgentCommand implements Callable<Integer> {
         Settings settings = output.validated(loader);
         if (printConfig) return print(settings);
 
-        // Other commands silence the node's log (simplelogger.properties); a daemon needs it.
-        System.getProperties().putIfAbsent("org.slf4j.simpleLogger.log.dev.grapevine.Grapevine", "info");
-        Agent agent = output.validated(() -> Agent.start(settings));
+        Consumer<Settings> configureLog = current -> Logging.forAgent(current.logLevel(), current.logFormat());
+        configureLog.accept(settings);
+        Agent agent = output.validated(() -> Agent.start(settings, loader));
+        agent.onReload(configureLog);
         Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
-        Signals.on("HUP", () -> reload(agent, settings, loader));
+        Signals.on("HUP", () -> reload(agent));
         output.print(agent.addresses(), new Page(agent.addresses().summary()));
         agent.awaitTermination();
         return ExitCode.OK;
@@ -130,11 +160,17 @@ public final class AgentCommand implements Callable<Integer> {
         if (seeds != null) overrides.put("join", seeds);
         if (httpAddress != null) overrides.put("http.address", httpAddress);
         if (dnsAddress != null) overrides.put("dns.address", dnsAddress);
+        if (dataDirectory != null) overrides.put("data-directory", dataDirectory);
+        if (profile != null) overrides.put("profile", profile);
+        if (logLevel != null) overrides.put("log.level", logLevel);
+        if (logFormat != null) overrides.put("log.format", logFormat);
         if (keyFile != null)
             overrides.put(
                     "key",
-                    Base64.getEncoder()
-                            .encodeToString(new KeyOptions(keyFile).load(output).getFirst()));
+                    new KeyOptions(keyFile)
+                            .load(output).stream()
+                                    .map(Base64.getEncoder()::encodeToString)
+                                    .collect(Collectors.joining(",")));
         return overrides;
     }
 
@@ -150,15 +186,12 @@ public final class AgentCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private void reload(Agent agent, Settings initial, Supplier<Settings> loader) {
+    private static void reload(Agent agent) {
         try {
-            Settings settings = loader.get();
-            agent.reload(settings);
-            List<String> needRestart = settings.changedSince(initial);
-            output.printLine("configuration reloaded"
-                    + (needRestart.isEmpty() ? "" : "; restart the agent to change " + String.join(", ", needRestart)));
+            agent.reload();
         } catch (RuntimeException e) {
-            output.printError("grapevine agent: reload failed, keeping the previous configuration: " + e.getMessage());
+            LoggerFactory.getLogger(Agent.class)
+                    .error("reload failed, keeping the previous configuration: {}", e.getMessage());
         }
     }
 }

@@ -1,0 +1,74 @@
+package dev.grapevine.agent;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.agent.keyring.LocalKeyring;
+import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.runtime.HostName;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.TransportMode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the agent's cluster node from its settings. */
+final class NodeFactory {
+    private NodeFactory() {}
+
+    static Grapevine start(Settings settings, LocalKeyring keys) {
+        try {
+            Grapevine.Builder builder = builder(settings);
+            if (!keys.keys().isEmpty())
+                builder.encryptionKey(keys.keys().getFirst().bytes());
+            return builder.start(keys::attach);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(withSettingNames(e.getMessage()), e);
+        } catch (UncheckedIOException e) {
+            IOException cause = Objects.requireNonNull(e.getCause());
+            throw new UncheckedIOException(withSettingNames(cause.getMessage()), cause);
+        }
+    }
+
+    /** The library's errors name builder methods; an operator needs the names of the agent's settings. */
+    private static String withSettingNames(@Nullable String message) {
+        return String.valueOf(message)
+                .replace("an encryptionKey", "a key")
+                .replace("encryptionKey", "key")
+                .replace("encryptionMode", "encryption-mode")
+                .replace("maxPacketBytes", "max-packet-bytes")
+                .replace("probeInterval", "probe-interval")
+                .replace("suspicionTimeout", "suspicion-timeout")
+                .replace("reapFailedAfter", "reap-failed-after")
+                .replace("allowPlaintext", "allow-plaintext")
+                .replace("dataDirectory", "data-directory");
+    }
+
+    private static Grapevine.Builder builder(Settings settings) {
+        String name = settings.getString("name");
+        Grapevine.Builder builder = Grapevine.builder(name.isEmpty() ? hostName() : name)
+                .cluster(settings.getString("cluster"))
+                .bind(settings.getString("bind"))
+                .profile(settings.getEnum("profile", Profile.class))
+                .reapFailedAfter(settings.getDuration("reap-failed-after"))
+                .transport(settings.getEnum("transport", TransportMode.class))
+                .maxPacketBytes(Math.clamp(settings.getLong("max-packet-bytes"), 0, Integer.MAX_VALUE))
+                .encryptionMode(settings.getEnum("encryption-mode", EncryptionMode.class))
+                .seeds(settings.getList("join").toArray(String[]::new))
+                .tags(settings.tags());
+        if (!settings.getString("advertise").isEmpty()) builder.advertise(settings.getString("advertise"));
+        if (!settings.getString("probe-interval").isEmpty())
+            builder.probeInterval(settings.getDuration("probe-interval"));
+        if (!settings.getString("suspicion-timeout").isEmpty())
+            builder.suspicionTimeout(settings.getDuration("suspicion-timeout"));
+        if (settings.getBoolean("allow-plaintext")) builder.allowPlaintext();
+        Path directory = settings.dataDirectory();
+        if (directory != null) builder.dataDirectory(directory);
+        return builder;
+    }
+
+    private static String hostName() {
+        return HostName.find()
+                .orElseThrow(() -> new IllegalArgumentException("cannot determine the host name: set --name"));
+    }
+}

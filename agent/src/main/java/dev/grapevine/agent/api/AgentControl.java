@@ -1,0 +1,21 @@
+package dev.grapevine.agent.api;
+
+import dev.grapevine.agent.keyring.ClusterKeyring;
+import java.util.List;
+
+/** What the HTTP API may do to the agent as a whole. */
+public interface AgentControl {
+    /**
+     * Loads the configuration again.
+     *
+     * @return the changed settings that need a restart
+     * @throws IllegalArgumentException if it is invalid, in which case nothing changes
+     */
+    List<String> reload();
+
+    /** Leaves the cluster, and stops the agent. */
+    void close();
+
+    /** @throws dev.grapevine.agent.http.HttpException if the HTTP API is too exposed to handle keys */
+    ClusterKeyring keyring();
+}
