@@ -1,31 +1,23 @@
 package dev.grapevine.agent.api;
 
-import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.agent.catalog.Catalog;
-import dev.grapevine.agent.http.ClusterEvent;
-import dev.grapevine.agent.http.EventStream;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.membership.MembershipEvent.Isolated;
-import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.MembershipEvent.Rejoined;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Consul's user events ({@code /v1/event}), and the stream of all membership, service and user events. */
+/** Consul's user events ({@code /v1/event}). */
 final class EventEndpoints {
     private static final String RESOURCE = "/events";
     private static final int MAX_RECENT = 256;
@@ -37,28 +29,17 @@ final class EventEndpoints {
             @Nullable String name,
             @Nullable String payload) {}
 
-    private final EventStream stream = new EventStream();
+    private final ClusterEvents stream;
     private final Catalog catalog;
     private final Topic topic;
     private final ArrayDeque<Consul.UserEvent> recent = new ArrayDeque<>(); // guarded by itself
     private long eventCount; // guarded by recent
 
-    EventEndpoints(Catalog catalog) {
+    EventEndpoints(Catalog catalog, ClusterEvents stream) {
         this.catalog = catalog;
-        Grapevine node = catalog.node();
-        this.topic = node.topic("grapevine/events");
+        this.stream = stream;
+        this.topic = catalog.node().topic("grapevine/events");
         topic.subscribe(message -> onUserEvent(message.bytes()));
-        node.onMember(this::onMemberChanged);
-        node.listen(event -> {
-            if (event instanceof Isolated) emit("state", "isolated", node.name(), "no other member responds");
-            if (event instanceof Rejoined rejoined)
-                emit("state", "rejoined", node.name(), rejoined.from() + " responds again");
-        });
-        node.services().listen(service -> emit("service", "changed", service, "its instances or their health changed"));
-    }
-
-    EventStream stream() {
-        return stream;
     }
 
     Response fire(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {
@@ -85,24 +66,6 @@ final class EventEndpoints {
         });
     }
 
-    private void emit(String type, String kind, String subject, String message) {
-        stream.publish(type, new ClusterEvent(ClusterEvent.now(), kind, subject, message, List.of()));
-    }
-
-    private void onMemberChanged(MemberChanged change) {
-        String description = change.evidence().describe(); // "time and status: summary; detail; detail"
-        List<String> parts =
-                List.of(description.substring(description.indexOf(": ") + 2).split("; "));
-        stream.publish(
-                "member",
-                new ClusterEvent(
-                        change.evidence().at().toString(),
-                        change.kind().name().toLowerCase(Locale.ROOT),
-                        change.member().name(),
-                        parts.getFirst(),
-                        parts.subList(1, parts.size())));
-    }
-
     private void onUserEvent(byte[] bytes) {
         if (bytes.length > 2 * MAX_EVENT_BYTES) return;
         EventMessage event = Json.read(bytes, EventMessage.class);
@@ -112,9 +75,9 @@ final class EventEndpoints {
             if (recent.size() > MAX_RECENT) recent.remove();
         }
         catalog.index().markChanged(RESOURCE);
-        String text = payload == null ? "" : new String(Base64.getDecoder().decode(payload), StandardCharsets.UTF_8);
-        stream.publish(
-                "event",
-                ClusterEvent.userEvent(ClusterEvent.now(), String.valueOf(event.name()), text, "ID " + event.id()));
+        stream.userEvent(
+                String.valueOf(event.id()),
+                String.valueOf(event.name()),
+                payload == null ? new byte[0] : Base64.getDecoder().decode(payload));
     }
 }

@@ -28,6 +28,7 @@ public final class Routes {
     private final OperatorEndpoints operator;
     private final CatalogEndpoints cluster;
     private final KvEndpoints kv;
+    private final ClusterEvents stream;
     private final EventEndpoints events;
     private final MetricsEndpoint metrics;
     private final GrapevineEndpoints grapevine;
@@ -43,7 +44,8 @@ public final class Routes {
         this.operator = new OperatorEndpoints(catalog, control);
         this.cluster = new CatalogEndpoints(catalog);
         this.kv = new KvEndpoints(catalog);
-        this.events = new EventEndpoints(catalog);
+        this.stream = new ClusterEvents(catalog);
+        this.events = new EventEndpoints(catalog, stream);
         this.metrics = new MetricsEndpoint(catalog.node());
         this.grapevine = new GrapevineEndpoints(catalog);
     }
@@ -101,7 +103,7 @@ public final class Routes {
                 route(ANY, "/v1/why/<member>", grapevine::why),
                 route(POST, "/v1/topics/<topic>", grapevine::publish),
                 route(POST, "/v1/queries/<name>", grapevine::query),
-                new Route(GET, "/v1/events", events.stream())));
+                new Route(GET, "/v1/events", stream.stream())));
         routes.addAll(Dashboard.routes());
         return routes;
     }
