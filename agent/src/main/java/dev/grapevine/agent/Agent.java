@@ -79,6 +79,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         InetSocketAddress dns = address(settings, "dns.address", 8600);
         String token = settings.getString("http.token");
         if (http != null) AuthFilter.checkProtected(http, token, settings.getBoolean("http.open"));
+        AuthFilter.checkReadToken(token, settings.getString("http.read-token"));
         // Checked before the node starts, so that an agent that will exit does not join.
         Duration maxStale = settings.getDuration("max-stale");
         validatedServices(settings, settings.getBoolean("checks.scripts"));
@@ -130,9 +131,12 @@ public final class Agent implements AutoCloseable, AgentControl {
             names.addAll(settings.getList("http.names"));
             List<Route> routes = new Routes(catalog, local, this, token != null).table();
             SSLContext tls = tls(settings);
+            String readToken = settings.getString("http.read-token");
+            AuthFilter auth = new AuthFilter(token, readToken.isEmpty() ? null : readToken, names);
+            int connections = (int) Math.min(settings.getLong("http.max-connections-per-client"), Integer.MAX_VALUE);
             ApiServer api = listen(
                     "http.address = " + settings.getString("http.address"),
-                    () -> new ApiServer(httpAddress, tls, new AuthFilter(token, names), routes));
+                    () -> new ApiServer(httpAddress, tls, auth, routes, connections));
             resources.add(api);
             http = api.address();
         }

@@ -51,6 +51,9 @@ public final class Settings {
             http {
               address = "127.0.0.1:8500" # as Consul's; empty for none
               token = ""                 # required from clients; mandatory outside loopback
+              read-token = ""            # a second token, for reads and the dashboard only
+              max-connections-per-client = 200 # an address with more gets 429; 0 for no limit
+              prefer-zone = false        # the default of ?prefer-zone; see dns.prefer-zone
               open = false               # allow access from the network without a token
               certificate = ""           # a PEM file with the certificate and its chain, for HTTPS
               private-key = ""           # a PEM file with its key
@@ -283,7 +286,7 @@ public final class Settings {
             Object value = entry.getKey().equals("services")
                     ? services().stream().map(Registration::serviceId).toList()
                     : entry.getValue().unwrapped();
-            boolean secret = entry.getKey().equals("key") || entry.getKey().equals("http.token");
+            boolean secret = entry.getKey().equals("key") || entry.getKey().matches("http\\.(read-)?token");
             sources.put(
                     entry.getKey(),
                     new Source(

@@ -171,7 +171,6 @@ final class AgentEndpoints {
 
     /** Joins a seed. Rejects an unknown host up front, since the node would retry it indefinitely. */
     Response join(Request request) throws InterruptedException {
-        rejectBrowserGet(request);
         String seed = request.pathParam();
         if (Address.parse(seed, 1) == null && !resolves(seed.replaceFirst(":[0-9]*$", "")))
             throw new HttpException(500, "unknown host: '" + seed + "'");
@@ -198,7 +197,6 @@ final class AgentEndpoints {
     }
 
     Response forceLeave(Request request) {
-        rejectBrowserGet(request);
         return removeNode(request.pathParam());
     }
 
@@ -224,12 +222,5 @@ final class AgentEndpoints {
                     .orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .join();
         return Response.EMPTY;
-    }
-
-    /** Guards against CSRF on endpoints that older Consul clients call with GET although they change state. */
-    private static void rejectBrowserGet(Request request) {
-        if (request.header("User-Agent").startsWith("Mozilla/")
-                && List.of("GET", "HEAD").contains(request.method()))
-            throw new HttpException(405, "method not allowed: use PUT");
     }
 }

@@ -9,7 +9,6 @@ import dev.grapevine.agent.api.Consul.CheckStatus;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.catalog.Host;
 import dev.grapevine.agent.catalog.Instance;
-import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import java.time.Duration;
@@ -76,7 +75,7 @@ final class CatalogEndpoints {
     }
 
     Response serviceHealth(Request request) throws InterruptedException {
-        boolean passingOnly = isPassingOnly(request);
+        boolean passingOnly = request.flag("passing");
         return queryInstances(
                 request,
                 instance -> passingOnly && instance.health() != Health.PASSING
@@ -197,14 +196,5 @@ final class CatalogEndpoints {
             if (keyAndValue.length < 2 || !keyAndValue[1].equals(host.meta().get(keyAndValue[0]))) return false;
         }
         return true;
-    }
-
-    private static boolean isPassingOnly(Request request) {
-        if (!request.has("passing")) return false;
-        return switch (request.query("passing")) {
-            case "", "1", "t", "T", "true", "True", "TRUE" -> true;
-            case "0", "f", "F", "false", "False", "FALSE" -> false;
-            default -> throw new HttpException(400, "Invalid value for ?passing");
-        };
     }
 }

@@ -50,6 +50,13 @@ final class Consul {
         return new Response(200, "application/json", MAPPER.writeValueAsBytes(document), Map.of());
     }
 
+    /** Indents a response if it is JSON. */
+    static Response pretty(Response response) {
+        if (!response.contentType().equals("application/json")) return response;
+        byte[] body = MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(MAPPER.readTree(response.body()));
+        return new Response(response.status(), response.contentType(), body, response.headers());
+    }
+
     /** Returns a predicate for the request's {@code filter} parameter; without one, every document matches. */
     static Predicate<Object> filter(Request request) {
         if (request.query("filter").isEmpty()) return document -> true;

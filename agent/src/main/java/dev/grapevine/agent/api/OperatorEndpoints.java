@@ -61,7 +61,7 @@ final class OperatorEndpoints {
 
     Response keyring(Request request) throws IOException {
         ClusterKeyring keyring = control.keyring();
-        boolean force = request.has("force") && !request.query("force").equalsIgnoreCase("false");
+        boolean force = request.flag("force");
         ClusterKeyring.Report report = switch (request.method()) {
             case "GET" -> keyring.list();
             case "POST" -> keyring.install(key(request), force);

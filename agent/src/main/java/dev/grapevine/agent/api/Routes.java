@@ -4,7 +4,6 @@ import static dev.grapevine.agent.http.Route.Methods.ANY;
 import static dev.grapevine.agent.http.Route.Methods.DELETE;
 import static dev.grapevine.agent.http.Route.Methods.GET;
 import static dev.grapevine.agent.http.Route.Methods.POST;
-import static dev.grapevine.agent.http.Route.Methods.PUT_OR_POST;
 import static dev.grapevine.agent.http.Route.Methods.READ;
 import static dev.grapevine.agent.http.Route.Methods.WRITE;
 import static dev.grapevine.agent.http.Route.route;
@@ -15,7 +14,6 @@ import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.HttpException;
-import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.Route;
 import java.util.ArrayList;
@@ -53,29 +51,29 @@ public final class Routes {
     /** Returns all routes, in the order in which they are matched. */
     public List<Route> table() {
         List<Route> routes = new ArrayList<>(List.of(
-                consul(ANY, "/v1/agent/self", agent::self),
-                consul(ANY, "/v1/agent/members", agent::members),
-                consul(ANY, "/v1/agent/metrics", metrics::get),
-                consul(ANY, "/v1/agent/join/<address>", agent::join),
-                consul(ANY, "/v1/agent/force-leave/<node>", agent::forceLeave),
+                consul(READ, "/v1/agent/self", agent::self),
+                consul(READ, "/v1/agent/members", agent::members),
+                consul(READ, "/v1/agent/metrics", metrics::get),
+                consul(WRITE, "/v1/agent/join/<address>", agent::join),
+                consul(WRITE, "/v1/agent/force-leave/<node>", agent::forceLeave),
                 new Route(WRITE, "/v1/agent/leave", operator::leave),
                 consul(WRITE, "/v1/agent/reload", operator::reload),
                 consul(ANY, "/v1/operator/keyring", operator::keyring),
-                consul(ANY, "/v1/agent/services", agent::services),
+                consul(READ, "/v1/agent/services", agent::services),
                 consul(WRITE, "/v1/agent/service/register", agent::registerService),
                 consul(WRITE, "/v1/agent/service/deregister/<id>", agent::deregisterService),
                 consul(WRITE, "/v1/agent/service/maintenance/<id>", agent::maintenance),
-                consul(ANY, "/v1/agent/service/<id>", agent::service),
-                consul(ANY, "/v1/agent/checks", agent::checks),
+                consul(READ, "/v1/agent/service/<id>", agent::service),
+                consul(READ, "/v1/agent/checks", agent::checks),
                 consul(WRITE, "/v1/agent/check/register", agent::registerCheck),
                 consul(WRITE, "/v1/agent/check/deregister/<id>", agent::deregisterCheck),
                 consul(WRITE, "/v1/agent/check/pass/<id>", request -> agent.setCheck(request, Health.PASSING)),
                 consul(WRITE, "/v1/agent/check/warn/<id>", request -> agent.setCheck(request, Health.WARNING)),
                 consul(WRITE, "/v1/agent/check/fail/<id>", request -> agent.setCheck(request, Health.CRITICAL)),
                 consul(WRITE, "/v1/agent/check/update/<id>", agent::updateCheck),
-                consul(ANY, "/v1/agent/health/service/id/<id>", request -> agent.health(request, Service::id)),
-                consul(ANY, "/v1/agent/health/service/name/<name>", request -> agent.health(request, Service::name)),
-                consul(ANY, "/v1/catalog/datacenters", cluster::datacenters),
+                consul(READ, "/v1/agent/health/service/id/<id>", request -> agent.health(request, Service::id)),
+                consul(READ, "/v1/agent/health/service/name/<name>", request -> agent.health(request, Service::name)),
+                consul(READ, "/v1/catalog/datacenters", cluster::datacenters),
                 consul(READ, "/v1/catalog/nodes", cluster::nodes),
                 consul(READ, "/v1/catalog/node/<node>", cluster::node),
                 consul(READ, "/v1/catalog/node-services/<node>", cluster::nodeServices),
@@ -86,24 +84,22 @@ public final class Routes {
                 consul(READ, "/v1/health/checks/<name>", cluster::serviceChecks),
                 consul(READ, "/v1/health/node/<node>", cluster::nodeChecks),
                 consul(READ, "/v1/health/state/<state>", cluster::checksInState),
-                consul(ANY, "/v1/status/leader", agent::leader),
-                consul(ANY, "/v1/status/peers", agent::peers),
+                consul(READ, "/v1/status/leader", agent::leader),
+                consul(READ, "/v1/status/peers", agent::peers),
                 consul(GET, "/v1/kv/<key>", kv::get),
-                consul(PUT_OR_POST, "/v1/kv/<key>", kv::put),
+                consul(WRITE, "/v1/kv/<key>", kv::put),
                 consul(DELETE, "/v1/kv/<key>", kv::delete),
                 consul(WRITE, "/v1/event/fire/<name>", events::fire),
                 consul(READ, "/v1/event/list", events::list),
-                route(ANY, "/v1/session", Routes::needsConsensus),
-                route(ANY, "/v1/session/<operation>", Routes::needsConsensus),
-                route(ANY, "/v1/txn", Routes::needsConsensus),
                 route(READ, "/v1/members", grapevine::members),
                 route(READ, "/v1/services", grapevine::services),
-                route(ANY, "/v1/state", grapevine::state),
-                route(ANY, "/v1/views", grapevine::views),
-                route(ANY, "/v1/why/<member>", grapevine::why),
+                route(READ, "/v1/state", grapevine::state),
+                route(READ, "/v1/views", grapevine::views),
+                route(READ, "/v1/why/<member>", grapevine::why),
                 route(POST, "/v1/topics/<topic>", grapevine::publish),
                 route(POST, "/v1/queries/<name>", grapevine::query),
                 new Route(GET, "/v1/events", stream.stream())));
+        routes.addAll(Unsupported.routes());
         routes.addAll(Dashboard.routes());
         return routes;
     }
@@ -111,16 +107,14 @@ public final class Routes {
     /** Returns a route that answers a request for another datacenter as Consul does. */
     private Route consul(Route.Methods methods, String path, Route.Endpoint endpoint) {
         return route(methods, path, request -> {
+            for (String scope : List.of("ns", "partition", "peer"))
+                if (!List.of("", "default").contains(request.query(scope)))
+                    throw new HttpException(400, "there are no namespaces, partitions or peers: remove ?" + scope);
             String datacenter = request.query("dc");
-            return datacenter.isEmpty() || datacenter.equals(catalog.datacenter())
-                    ? endpoint.handle(request)
-                    : Response.text(500, "No path to datacenter");
+            if (!datacenter.isEmpty() && !datacenter.equals(catalog.datacenter()))
+                return Response.text(500, "No path to datacenter");
+            Response response = endpoint.handle(request);
+            return request.has("pretty") ? Consul.pretty(response) : response;
         });
-    }
-
-    private static Response needsConsensus(Request request) {
-        throw new HttpException(
-                501,
-                "sessions, locks and transactions need consensus, which gossip does not provide: use a database or Consul");
     }
 }

@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -37,6 +38,7 @@ public final class ApiServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
     private static final int ACCEPT_BACKLOG = 1_000;
     private static final int MAX_CONNECTIONS = 10_000;
+    private static final int DEFAULT_CONNECTIONS_PER_CLIENT = 200;
     private static final int MAX_IO_THREADS = 200;
     private static final int MAX_HEADER_BYTES = 32 * 1024;
 
@@ -64,11 +66,21 @@ public final class ApiServer implements AutoCloseable {
      */
     public ApiServer(InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes)
             throws IOException {
-        this(address, tls, auth, routes, Timeouts.DEFAULT);
+        this(address, tls, auth, routes, DEFAULT_CONNECTIONS_PER_CLIENT);
+    }
+
+    /**
+     * Like {@link #ApiServer(InetSocketAddress, SSLContext, AuthFilter, List)}.
+     *
+     * @param connectionsPerClient beyond which an address gets 429; 0 for no limit
+     */
+    public ApiServer(InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes, int connectionsPerClient)
+            throws IOException {
+        this(address, tls, auth, routes, connectionsPerClient, Timeouts.DEFAULT);
     }
 
     ApiServer(
-            InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes, Timeouts timeouts)
+            InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes, int connectionsPerClient, Timeouts timeouts)
             throws IOException {
         this.timeouts = timeouts;
         ServerSocketChannel channel = ServerSocketChannel.open();
@@ -79,6 +91,7 @@ public final class ApiServer implements AutoCloseable {
                     + Address.of(bound.getAddress().getAddress(), bound.getPort());
             this.javalin = Javalin.start(config -> {
                 configureServer(config, channel, tls);
+                config.routes.before(new ConnectionLimit(connectionsPerClient)::check);
                 configureRoutes(config, auth, routes);
             });
         } catch (IOException | RuntimeException e) {
@@ -134,11 +147,11 @@ public final class ApiServer implements AutoCloseable {
     private static void configureRoutes(JavalinConfig config, AuthFilter auth, List<Route> routes) {
         config.router.ignoreTrailingSlashes = false;
         config.routes.before(auth::check);
-        for (Route route : routes) route.addTo(config);
-        new Route(Route.Methods.ANY, "/<path>", context -> {
-                    throw new HttpException(404, "not found: " + context.method() + " " + context.path());
-                })
-                .addTo(config);
+        List<Route> table = new ArrayList<>(routes);
+        table.add(new Route(Route.Methods.ANY, "/<path>", context -> {
+            throw new HttpException(404, "not found: " + context.method() + " " + context.path());
+        }));
+        Route.addAll(table, config);
         config.routes.exception(
                 Exception.class,
                 (failure, context) -> toResponse(failure, context).writeTo(context));

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AuthFilter {
     private final @Nullable String token;
+    private final @Nullable String readToken;
     private final Set<String> hostNames;
 
     /**
@@ -24,8 +26,28 @@ public final class AuthFilter {
      * @param hostNames the host names that clients may use, besides IP addresses and {@code localhost}
      */
     public AuthFilter(@Nullable String token, Set<String> hostNames) {
+        this(token, null, hostNames);
+    }
+
+    /**
+     * Creates a filter with a second token, which allows reads of everything but the gossip keys.
+     *
+     * @param readToken null for none
+     */
+    public AuthFilter(@Nullable String token, @Nullable String readToken, Set<String> hostNames) {
         this.token = token;
+        this.readToken = readToken;
         this.hostNames = hostNames;
+    }
+
+    /**
+     * Rejects a read-only token that would restrict nothing.
+     *
+     * @throws IllegalArgumentException naming the settings to change
+     */
+    public static void checkReadToken(String token, String readToken) {
+        if (!readToken.isEmpty() && (token.isEmpty() || token.equals(readToken)))
+            throw new IllegalArgumentException("http.read-token needs a different http.token for writes: set one");
     }
 
     /**
@@ -47,13 +69,7 @@ public final class AuthFilter {
      */
     void check(Context context) {
         if (token != null) {
-            if (!isToken(context.header("X-Consul-Token")) && !isToken(credential(context.header("Authorization")))) {
-                boolean dashboard = context.path().equals("/");
-                if (dashboard) context.header("WWW-Authenticate", "Basic realm=\"Grapevine\"");
-                throw new HttpException(
-                        dashboard ? 401 : 403,
-                        "missing or invalid token: send it as X-Consul-Token, a bearer token or the basic auth password");
-            }
+            if (!presents(context, token)) checkReader(context);
         } else {
             String host = host(context.header("Host"));
             if (!isAllowedHost(host))
@@ -67,11 +83,27 @@ public final class AuthFilter {
         if (crossSite) throw new HttpException(403, "cross-site requests are not allowed");
     }
 
-    private boolean isToken(@Nullable String candidate) {
-        return candidate != null
-                && token != null
-                && MessageDigest.isEqual(
-                        candidate.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8));
+    private void checkReader(Context context) {
+        if (readToken == null || !presents(context, readToken)) {
+            boolean dashboard = context.path().equals("/");
+            if (dashboard) context.header("WWW-Authenticate", "Basic realm=\"Grapevine\"");
+            throw new HttpException(
+                    dashboard ? 401 : 403,
+                    "missing or invalid token: send it as X-Consul-Token, a bearer token or the basic auth password");
+        }
+        if (!Route.Methods.READ.names.contains(context.req().getMethod())
+                || context.path().startsWith("/v1/operator/keyring"))
+            throw new HttpException(403, "Permission denied: this is the read-only token; use http.token");
+    }
+
+    private static boolean presents(Context context, String expected) {
+        return Stream.of(
+                        context.header("X-Consul-Token"),
+                        credential(context.header("Authorization")),
+                        context.queryParam("token"))
+                .anyMatch(candidate -> candidate != null
+                        && MessageDigest.isEqual(
+                                candidate.getBytes(StandardCharsets.UTF_8), expected.getBytes(StandardCharsets.UTF_8)));
     }
 
     private static @Nullable String credential(@Nullable String header) {

@@ -9,6 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
+import org.eclipse.jetty.io.AbstractEndPoint;
 
 /** An HTTP request that matched a {@link Route}. */
 public final class Request {
@@ -59,6 +63,59 @@ public final class Request {
     /** Returns whether a query parameter is present, with or without a value. */
     public boolean has(String name) {
         return query.containsKey(name);
+    }
+
+    /**
+     * Returns a boolean query parameter in Go's syntax, such as {@code 1}, {@code t} or {@code True}. It is false if it is
+     * absent, and true if it has no value.
+     *
+     * @throws HttpException 400 if it has another value
+     */
+    public boolean flag(String name) {
+        return switch (query(name)) {
+            case "" -> has(name);
+            case "1", "t", "T", "true", "True", "TRUE" -> true;
+            case "0", "f", "F", "false", "False", "FALSE" -> false;
+            default -> throw new HttpException(400, name + " must be true or false: '" + query(name) + "'");
+        };
+    }
+
+    /** Returns the path and the query parameters other than {@code ignored}, in a canonical order. */
+    public String target(Set<String> ignored) {
+        Map<String, List<String>> parameters = new TreeMap<>(query);
+        parameters.keySet().removeIf(name -> name.isEmpty() || ignored.contains(name));
+        return context.req().getRequestURI() + "?" + Json.writeString(parameters);
+    }
+
+    /** Something that blocks until it is done or interrupted. */
+    @FunctionalInterface
+    public interface Wait {
+        void run() throws InterruptedException;
+    }
+
+    /**
+     * Waits, but no longer than the client stays connected. The body cannot be read afterwards.
+     *
+     * @return false if the client has disconnected
+     */
+    public boolean whileConnected(Wait wait) throws InterruptedException {
+        DisconnectWatch watch = new DisconnectWatch((AbstractEndPoint) ServletContextRequest.getServletContextRequest(context.req())
+                .getConnectionMetaData()
+                .getConnection()
+                .getEndPoint());
+        InterruptedException interruption = null;
+        boolean disconnected;
+        try {
+            watch.start();
+            wait.run();
+        } catch (InterruptedException e) {
+            interruption = e;
+        } finally {
+            disconnected = watch.stop();
+        }
+        if (disconnected) context.header("Connection", "close");
+        else if (interruption != null) throw interruption;
+        return !disconnected;
     }
 
     /** Returns the value of a header; empty if it is absent. */

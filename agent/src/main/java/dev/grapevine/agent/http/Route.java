@@ -3,24 +3,26 @@ package dev.grapevine.agent.http;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
- * One row of a routing table. The first route that matches the method and path handles a request.
+ * One row of a routing table. The first path that matches handles a request. If none of that path's routes accepts the
+ * method, the response is 405, or 200 for {@code OPTIONS}, with the header {@code Allow}.
  *
  * @param path a literal path, or one that ends in a {@code <parameter>}, which matches all the rest
  */
 public record Route(Methods methods, String path, Handler handler) {
-    /** The methods that a route accepts. */
+    /** The methods that a route accepts. One that changes state must not accept GET, which any web page can send. */
     public enum Methods {
         GET("GET"),
         POST("POST"),
-        PUT_OR_POST("PUT", "POST"),
         DELETE("DELETE"),
-        /** GET and HEAD; other methods get a 405. */
         READ("GET", "HEAD"),
-        /** All but GET and HEAD, which get a 405 because any web page can make a browser send them. */
-        WRITE("PUT", "POST", "DELETE", "PATCH", "OPTIONS", "TRACE"),
+        /** PUT, which is how Consul's API writes. */
+        WRITE("PUT"),
         ANY("GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", "TRACE");
 
         final List<String> names;
@@ -45,19 +47,29 @@ public record Route(Methods methods, String path, Handler handler) {
         });
     }
 
-    void addTo(JavalinConfig config) {
-        for (String method : Methods.ANY.names) {
-            if (methods.names.contains(method)) add(config, method, handler);
-            else if (methods == Methods.READ || methods == Methods.WRITE)
-                add(config, method, context -> {
-                    throw new HttpException(405, "method not allowed: use " + methods.names.getFirst());
-                });
-        }
+    static void addAll(List<Route> routes, JavalinConfig config) {
+        Map<String, Map<String, Handler>> byPattern = new LinkedHashMap<>();
+        for (Route route : routes)
+            for (String pattern : route.patterns())
+                for (String method : route.methods.names)
+                    byPattern
+                            .computeIfAbsent(pattern, key -> new LinkedHashMap<>())
+                            .putIfAbsent(method, route.handler);
+        byPattern.forEach((pattern, handlers) -> {
+            Handler refusal = refusal(new ArrayList<>(handlers.keySet()));
+            for (String method : Methods.ANY.names)
+                config.routes.addHttpHandler(
+                        HandlerType.findOrCreate(method), pattern, handlers.getOrDefault(method, refusal));
+        });
     }
 
-    private void add(JavalinConfig config, String method, Handler target) {
-        for (String pattern : patterns())
-            config.routes.addHttpHandler(HandlerType.findOrCreate(method), pattern, target);
+    private static Handler refusal(List<String> allowed) {
+        return context -> {
+            String method = context.req().getMethod();
+            context.header("Allow", "OPTIONS," + String.join(",", allowed));
+            if (!method.equals("OPTIONS"))
+                throw new HttpException(405, "method " + method + " not allowed: use " + String.join(" or ", allowed));
+        };
     }
 
     /** Returns Javalin's patterns for the path. Its own parameters are not used, since they cannot be empty. */
