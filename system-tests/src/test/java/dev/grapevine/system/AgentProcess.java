@@ -12,6 +12,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import org.xbill.DNS.DClass;
@@ -32,6 +33,7 @@ final class AgentProcess implements AutoCloseable {
     final String gossipAddress;
     final URI httpAddress;
     final int dnsPort;
+    private final String token;
 
     AgentProcess(String name, String... seeds) throws IOException {
         this(Distribution.process(), name, seeds);
@@ -39,10 +41,15 @@ final class AgentProcess implements AutoCloseable {
 
     /** Appends the agent's arguments to {@code launcher}, starts it, and waits until it listens. */
     AgentProcess(ProcessBuilder launcher, String name, String... seeds) throws IOException {
+        this(launcher, name, Arrays.stream(seeds).map(seed -> "--join=" + seed).toList());
+    }
+
+    AgentProcess(ProcessBuilder launcher, String name, List<String> options) throws IOException {
         launcher.command()
                 .addAll(List.of(
                         "agent", "--name=" + name, "--bind=127.0.0.1:0", "--http=127.0.0.1:0", "--dns=127.0.0.1:0"));
-        for (String seed : seeds) launcher.command().add("--join=" + seed);
+        launcher.command().addAll(options);
+        token = launcher.environment().getOrDefault("GRAPEVINE_HTTP_TOKEN", "");
         process = new ChildProcess(launcher);
         try {
             Matcher addresses = process.awaitOutput(" is listening: gossip (\\S+), HTTP (\\S+), DNS \\S+:(\\d+)$");
@@ -55,15 +62,17 @@ final class AgentProcess implements AutoCloseable {
         }
     }
 
+    private HttpRequest.Builder request(String path) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(httpAddress.resolve(path));
+        return token.isEmpty() ? request : request.header("X-Consul-Token", token);
+    }
+
     String get(String path) throws IOException, InterruptedException {
-        return HTTP.send(HttpRequest.newBuilder(httpAddress.resolve(path)).build(), BodyHandlers.ofString())
-                .body();
+        return HTTP.send(request(path).build(), BodyHandlers.ofString()).body();
     }
 
     void put(String path, String body) throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(httpAddress.resolve(path))
-                .PUT(BodyPublishers.ofString(body))
-                .build();
+        HttpRequest request = request(path).PUT(BodyPublishers.ofString(body)).build();
         HttpResponse<String> response = HTTP.send(request, BodyHandlers.ofString());
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
     }

@@ -13,19 +13,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs real, unmodified Consul clients against the agent. Downloads them, so it needs the package registries and go,
  * node, python3 and mvn. The client programs are in {@code src/test/resources/consul-clients}.
- *
- * <pre>
- * scripts/maven -Plong verify -pl system-tests -am -Dit.test=ConsulClientsIT -Dfailsafe.failIfNoSpecifiedTests=false
- * </pre>
+ * Run it with {@code scripts/consul-clients}.
  */
 @Tag("long")
 @Timeout(1_800)
 class ConsulClientsIT {
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
+    private static final String TOKEN = "secret";
     private static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin/java").toString();
 
@@ -135,18 +135,57 @@ class ConsulClientsIT {
         }
     }
 
-    /** The application runs beside a third agent, which is then killed: DNS must drop it within 3 s (docs/agent.md). */
+    private static ProcessBuilder withToken() {
+        ProcessBuilder launcher = Distribution.process();
+        launcher.environment().put("GRAPEVINE_HTTP_TOKEN", TOKEN);
+        return launcher;
+    }
+
     @Test
-    void springCloudConsul() throws Exception {
+    void micronaut() throws Exception {
+        copy("micronaut/App.java");
+        String classPath = classPath(
+                "io.micronaut:micronaut-http-server-netty:4.10.20",
+                "io.micronaut:micronaut-http-client:4.10.20",
+                "io.micronaut:micronaut-jackson-databind:4.10.20",
+                "io.micronaut:micronaut-retry:4.10.20",
+                "io.micronaut:micronaut-management:4.10.20",
+                "io.micronaut.discovery:micronaut-discovery-client:4.7.2");
+        ChildProcess.run(0, command(JAVA + "c", "-proc:none", "-cp", classPath, "-d", ".", "App.java"));
+        try (AgentProcess own = new AgentProcess(withToken(), "own", agent.gossipAddress)) {
+            agent.register("{\"Name\": \"till\", \"Port\": 85}");
+            agent.put("/v1/kv/config/shop/color", "blue");
+            own.awaitBody("/v1/kv/config/shop/color?raw", "blue");
+            Files.writeString(
+                    directory.resolve("bootstrap.properties"), """
+                    micronaut.application.name=shop
+                    micronaut.config-client.enabled=true
+                    micronaut.server.port=-1
+                    consul.client.default-zone=%s
+                    consul.client.asl-token=%s
+                    consul.client.registration.enabled=true
+                    """.formatted(own.httpAddress.getAuthority(), TOKEN));
+            try (ChildProcess application = new ChildProcess(command(JAVA, "-cp", ".:" + classPath, "shop.App"))) {
+                application.awaitOutput("^found the till, and the color blue");
+                await().atMost(Duration.ofMinutes(1))
+                        .untilAsserted(() -> assertThat(agent.lookUp("shop")).hasSize(1));
+            }
+        }
+    }
+
+    /** The application runs beside a third agent, which is then killed: DNS must drop it within 3 s (docs/agent.md). */
+    @ParameterizedTest(name = "Spring Boot {0}")
+    @CsvSource({"3.5.16, web, 4.3.0", "4.2.0, webmvc, 5.1.0"})
+    void springCloudConsul(String boot, String web, String cloud) throws Exception {
         copy("spring/App.java");
         String classPath = classPath(
-                "org.springframework.boot:spring-boot-starter-webmvc:4.2.0",
-                "org.springframework.boot:spring-boot-starter-actuator:4.2.0",
-                "org.springframework.cloud:spring-cloud-starter-consul-discovery:5.1.0",
-                "org.springframework.cloud:spring-cloud-starter-consul-config:5.1.0");
+                "org.springframework.boot:spring-boot-starter-" + web + ":" + boot,
+                "org.springframework.boot:spring-boot-starter-actuator:" + boot,
+                "org.springframework.cloud:spring-cloud-starter-consul-discovery:" + cloud,
+                "org.springframework.cloud:spring-cloud-starter-consul-config:" + cloud);
         ChildProcess.run(0, command(JAVA + "c", "-cp", classPath, "-d", ".", "App.java"));
         try (AgentProcess neighbor = new AgentProcess("neighbor", agent.gossipAddress);
-                AgentProcess victim = new AgentProcess("victim", agent.gossipAddress)) {
+                AgentProcess victim = new AgentProcess(withToken(), "victim", agent.gossipAddress)) {
             neighbor.register("{\"Name\": \"till\", \"Port\": 85}");
             agent.put("/v1/kv/config/shop/color", "blue");
             victim.awaitBody("/v1/kv/config/shop/color?raw", "blue");
@@ -160,6 +199,8 @@ class ConsulClientsIT {
                     "--spring.config.import=optional:consul:",
                     "--spring.cloud.consul.host=127.0.0.1",
                     "--spring.cloud.consul.port=" + victim.httpAddress.getPort(),
+                    "--spring.cloud.consul.config.acl-token=" + TOKEN,
+                    "--spring.cloud.consul.discovery.acl-token=" + TOKEN,
                     "--spring.cloud.consul.discovery.hostname=127.0.0.1",
                     "--spring.cloud.consul.discovery.health-check-interval=1s",
                     "--spring.cloud.consul.discovery.query-passing=true"))) {
@@ -167,6 +208,13 @@ class ConsulClientsIT {
                 await().untilAsserted(() -> assertThat(agent.lookUp("shop")).hasSize(1));
                 assertThat(agent.lookUp("till")).containsExactly(85);
                 assertThat(agent.get("/v1/members")).contains("\"host\"", "\"neighbor\"", "\"victim\"");
+
+                // Only a change of the application's own keys may refresh it.
+                agent.put("/v1/kv/config/other/color", "green");
+                await().during(Duration.ofSeconds(5))
+                        .until(() -> !application.output().contains("refreshed"));
+                agent.put("/v1/kv/config/shop/color", "red");
+                application.awaitOutput("^refreshed \\[color]");
 
                 victim.process.handle().destroyForcibly();
                 await().atMost(Duration.ofSeconds(3))

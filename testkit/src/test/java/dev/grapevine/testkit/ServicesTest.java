@@ -139,6 +139,9 @@ class ServicesTest {
                 .tags("v2", "a:b&c=d?")
                 .metadata(Map.of("zone", "é 1"))
                 .weight(3)
+                .warningWeight(0)
+                .taggedAddresses(Map.of("wan", new Service.Endpoint("2001:db8::1", 443)))
+                .with(new Check("disk", "Disk", Health.PASSING, "", "script", "see: the wiki"))
                 .with(new Check("http", "It answers", Health.PASSING, "200 OK: fine"));
         for (int i = 0; i < 3; i++) cluster.node(i).services().register(web);
         cluster.node(0).services().register(web.id("web-2").port(8081));
@@ -154,6 +157,13 @@ class ServicesTest {
         cluster.node(1).services().register(web.with(new Check("http", "It answers", Health.CRITICAL, "refused")));
         cluster.runFor(Duration.ofSeconds(1));
         assertThat(healthy(cluster.node(4), "web")).containsExactly("node-0:8080", "node-0:8081", "node-2:8080");
+
+        cluster.node(2).services().setNodeChecks(List.of(new Check("disk", "Disk", Health.CRITICAL, "full")));
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(healthy(cluster.node(4), "WEB")).containsExactly("node-0:8080", "node-0:8081");
+        cluster.node(2).services().setNodeChecks(List.of());
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(healthy(cluster.node(4), "web")).hasSize(3);
 
         cluster.crash(2);
         cluster.runFor(Duration.ofSeconds(15));

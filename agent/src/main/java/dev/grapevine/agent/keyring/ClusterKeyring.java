@@ -115,10 +115,17 @@ public final class ClusterKeyring {
 
     /** Removes a key that no agent uses as its primary one; see {@link #install}. */
     public Report remove(Key key, boolean force) {
-        List<String> using = requireAll(list(), force, "nothing was changed")
-                .agents(keys -> keys.getFirst().equals(key));
+        Report before = requireAll(list(), force, "nothing was changed");
+        List<String> using = before.agents(keys -> keys.getFirst().equals(key));
         if (!using.isEmpty())
             throw new HttpException(409, "use another key first: this is the primary key of " + names(using));
+        for (Key primary :
+                before.keys().values().stream().map(List::getFirst).distinct().toList()) {
+            List<String> lacking = before.agents(keys -> !keys.contains(primary));
+            if (!lacking.isEmpty())
+                throw new HttpException(
+                        409, "install the primary key " + primary + " first: it is missing on " + names(lacking));
+        }
         return requireAll(send(Operation.REMOVE, key.base64()), force, "the key is not removed from all members");
     }
 

@@ -21,13 +21,16 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine inspect serf}. */
 @Command(
         name = "serf",
-        description = "Inspect a running Serf cluster without joining it: its members and their membership views.",
+        description =
+                "Inspect a Serf cluster or a Consul gossip pool without joining it: its members and their membership views.",
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
             "  grapevine inspect serf 10.0.0.5",
             "  # The same in a browser, with round-trip times",
             "  grapevine inspect serf 10.0.0.5 --http 127.0.0.1:8501",
+            "  # Consul's LAN pool",
+            "  grapevine inspect serf 10.0.0.5:8301",
             "  # For scripts",
             "  grapevine inspect serf 10.0.0.5 --once --json | jq .views"
         })
@@ -37,7 +40,7 @@ public final class InspectSerfCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "HOST[:PORT]",
-            description = "Any member, with its gossip port (not the RPC port).")
+            description = "Any member, with its gossip port (not the RPC port); for Consul, 8301.")
     private String node = "";
 
     @Option(names = "--key-file", paramLabel = "FILE", description = "The cluster's key in Base64, if it is encrypted.")

@@ -29,6 +29,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
@@ -89,16 +90,19 @@ final class SerfInspector {
         List<PushPullState.Slot> recent = new ArrayList<>(serf(state).events());
         recent.removeIf(slot -> slot == null || slot.events() == null);
         recent.sort(Comparator.comparing(PushPullState.Slot::lTime));
+        boolean isConsul = ConsulPool.isConsul(members);
         List<ClusterEvent> events = new ArrayList<>();
         for (PushPullState.Slot slot : recent)
-            for (PushPullState.BufferedEvent event : slot.events()) events.add(toEvent(slot.lTime(), event));
-        return new InspectionSnapshot("Serf", format(seed), members, views(alive, nodes), List.of(), events);
+            for (PushPullState.BufferedEvent event : slot.events()) events.add(toEvent(slot.lTime(), event, isConsul));
+        return new InspectionSnapshot(
+                isConsul ? "Consul" : "Serf", format(seed), members, views(alive, nodes), List.of(), events);
     }
 
-    private static ClusterEvent toEvent(long lTime, PushPullState.BufferedEvent event) {
-        Bytes payload = event.payload();
-        return ClusterEvent.userEvent(
-                "", event.name(), payload == null ? "" : payload.asString(), "Lamport time " + lTime);
+    private static ClusterEvent toEvent(long lTime, PushPullState.BufferedEvent event, boolean isConsul) {
+        Bytes payload = Objects.requireNonNullElse(event.payload(), Bytes.EMPTY);
+        String evidence = "Lamport time " + lTime;
+        ClusterEvent decoded = isConsul ? ConsulPool.decode(event.name(), payload, evidence) : null;
+        return decoded != null ? decoded : ClusterEvent.userEvent("", event.name(), payload.asString(), evidence);
     }
 
     private List<MemberView> views(List<NodeState> members, List<NodeState> known) throws InterruptedException {
