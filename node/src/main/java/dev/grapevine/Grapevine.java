@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.coordinates.CoordinateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
@@ -488,6 +489,11 @@ public final class Grapevine implements AutoCloseable {
     public CompletableFuture<Duration> rtt(String from, String to) {
         return driver.command(new CoordinateCommand.RoundTrip(from, to))
                 .thenApply(nanos -> Duration.ofNanos((Long) nanos));
+    }
+
+    /** Asks a member for its Vivaldi network coordinate. Fails like {@link #rtt}. */
+    public CompletableFuture<Coordinate> coordinate(String member) {
+        return driver.command(new CoordinateCommand.Locate(member)).thenApply(Coordinate.class::cast);
     }
 
     /**

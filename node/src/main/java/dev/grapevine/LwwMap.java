@@ -57,6 +57,11 @@ public final class LwwMap {
         return replica.names(namespace);
     }
 
+    /** Like {@link #keys()}, but copies and sorts only the keys with this prefix. It still visits all keys. */
+    public Set<String> keys(String prefix) {
+        return replica.names(namespace, prefix);
+    }
+
     /**
      * Sets the value of a key.
      *

@@ -49,9 +49,13 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
 
     /** Returns the keys of a namespace that have a value, in ascending order. */
     Set<String> names(String namespace) {
+        return names(namespace, "");
+    }
+
+    Set<String> names(String namespace, String prefix) {
         Set<String> names = new TreeSet<>();
         Namespaces.forEachEntry(store(), namespace, (key, entry) -> {
-            if (entry.hasValue()) names.add(key.name());
+            if (entry.hasValue() && key.name().startsWith(prefix)) names.add(key.name());
         });
         return names;
     }

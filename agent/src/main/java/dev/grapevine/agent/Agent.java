@@ -3,6 +3,7 @@ package dev.grapevine.agent;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.api.AgentControl;
 import dev.grapevine.agent.api.Routes;
+import dev.grapevine.agent.catalog.BlockingQueryIndex;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.dns.DnsResolver;
 import dev.grapevine.agent.dns.DnsServer;
@@ -53,8 +54,8 @@ public final class Agent implements AutoCloseable, AgentControl {
     private final List<AutoCloseable> resources = new ArrayList<>(); // closed in this order
     private final CountDownLatch terminated = new CountDownLatch(1);
     private String http = "off";
-    private String dns = "off";
-    private int dnsPort;
+    private volatile String dns = "off";
+    private volatile int dnsPort;
     private @Nullable LocalServices services;
     private List<String> configuredServiceIds = List.of(); // ids of the services in the configuration file
 
@@ -120,7 +121,8 @@ public final class Agent implements AutoCloseable, AgentControl {
         Path directory = settings.dataDirectory();
         if (directory != null) Files.createDirectories(directory);
         Catalog catalog = new Catalog(
-                node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"), maxStale);
+                node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"), maxStale,
+ new BlockingQueryIndex(directory == null ? null : directory.resolve("index")));
         LocalServices local = new LocalServices(node.services(), settings.getBoolean("checks.scripts"), directory);
         resources.add(local);
         services = local;
@@ -129,7 +131,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         if (httpAddress != null) {
             Set<String> names = new HashSet<>(AuthFilter.localHostNames());
             names.addAll(settings.getList("http.names"));
-            List<Route> routes = new Routes(catalog, local, this, token != null).table();
+            List<Route> routes = new Routes(catalog, local, this, token != null, settings.getBoolean("http.prefer-zone")).table();
             SSLContext tls = tls(settings);
             String readToken = settings.getString("http.read-token");
             AuthFilter auth = new AuthFilter(token, readToken.isEmpty() ? null : readToken, names);
@@ -231,6 +233,11 @@ public final class Agent implements AutoCloseable, AgentControl {
 
     public Addresses addresses() {
         return new Addresses(node.name(), node.address().toString(), http, dns);
+    }
+
+    @Override
+    public String dnsAddress() {
+        return dns.equals("off") ? "" : dns;
     }
 
     Grapevine node() {

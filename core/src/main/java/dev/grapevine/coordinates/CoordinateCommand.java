@@ -9,4 +9,7 @@ public sealed interface CoordinateCommand extends Command {
      * unknown or does not send its coordinate.
      */
     record RoundTrip(String from, String to) implements CoordinateCommand {}
+
+    /** Fetches a member's {@link Coordinate}; rejected like {@link RoundTrip}. */
+    record Locate(String member) implements CoordinateCommand {}
 }

@@ -36,7 +36,7 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
         long atNanos; // when the coordinate arrived
     }
 
-    private record PendingEstimate(long command, Member source, Member target, long sinceNanos) {
+    private record PendingEstimate(long command, Member source, Member target, long sinceNanos, boolean wantsCoordinate) {
         boolean hasTimedOut(ProtocolContext context) {
             return context.nowNanos() >= sinceNanos + TIMEOUT_NANOS;
         }
@@ -97,15 +97,24 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
             case Input.MembershipChanged(MemberChanged change)
             when !change.member().isLive() -> peers.remove(change.member().address());
             case Input.CommandReceived(long id, CoordinateCommand.RoundTrip(String source, String target)) -> {
-                if (pending.size() >= MAX_PENDING)
-                    throw new IllegalArgumentException("too many pending RTT estimates: the limit is " + MAX_PENDING);
+                checkCapacity();
                 Member first = requestCoordinateOf(source, context, effects);
                 pending.add(new PendingEstimate(
-                        id, first, requestCoordinateOf(target, context, effects), context.nowNanos()));
+                        id, first, requestCoordinateOf(target, context, effects), context.nowNanos(), false));
+            }
+            case Input.CommandReceived(long id, CoordinateCommand.Locate(String name)) -> {
+                checkCapacity();
+                Member member = requestCoordinateOf(name, context, effects);
+                pending.add(new PendingEstimate(id, member, member, context.nowNanos(), true));
             }
             default -> {}
         }
         if (!pending.isEmpty()) completePending(context, effects);
+    }
+
+    private void checkCapacity() {
+        if (pending.size() >= MAX_PENDING)
+            throw new IllegalArgumentException("too many pending RTT estimates: the limit is " + MAX_PENDING);
     }
 
     private void request(Address peer, ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
@@ -146,7 +155,8 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
             Coordinate second = coordinateFor(estimate.target, estimate, context);
             if (first != null && second != null) {
                 boolean same = estimate.source.name().equals(estimate.target.name());
-                effects.add(new Effect.Complete<>(estimate.command, same ? 0L : first.distanceNanos(second)));
+                long nanos = same ? 0 : first.distanceNanos(second);
+                effects.add(new Effect.Complete<>(estimate.command, estimate.wantsCoordinate ? first : nanos));
                 return true;
             }
             if (!estimate.hasTimedOut(context)) return false;

@@ -18,4 +18,7 @@ public interface AgentControl {
 
     /** @throws dev.grapevine.agent.http.HttpException if the HTTP API is too exposed to handle keys */
     ClusterKeyring keyring();
+
+    /** Returns the address and port of the DNS server; empty if there is none. */
+    String dnsAddress();
 }

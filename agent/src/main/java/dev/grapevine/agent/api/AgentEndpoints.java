@@ -2,11 +2,7 @@ package dev.grapevine.agent.api;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.grapevine.Grapevine;
-import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.api.Consul.AgentMember;
-import dev.grapevine.agent.api.Consul.AgentService;
-import dev.grapevine.agent.api.Consul.CheckStatus;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.health.HealthCheck;
 import dev.grapevine.agent.health.LocalServices;
@@ -16,21 +12,16 @@ import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Version;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Consul's {@code /v1/agent} and {@code /v1/status}: this host's services and checks, and membership commands. */
@@ -46,48 +37,13 @@ final class AgentEndpoints {
             @JsonAlias("check_id") @Nullable String checkId) {}
 
     private final Grapevine node;
-    private final String datacenter;
     private final LocalServices local;
     private final boolean authenticated;
 
     AgentEndpoints(Catalog catalog, LocalServices local, boolean authenticated) {
         this.node = catalog.node();
-        this.datacenter = catalog.datacenter();
         this.local = local;
         this.authenticated = authenticated;
-    }
-
-    Response self(Request request) {
-        Member self = node.member(node.name()).orElseThrow();
-        var config = new Consul.AgentConfig(
-                datacenter, datacenter, node.name(), Consul.nodeId(node.name()), false, Version.current());
-        return Consul.json(new Consul.AgentSelf(
-                config, AgentMember.of(self), self.tags().asMap(), Map.of("grapevine", node.metrics())));
-    }
-
-    Response members(Request request) {
-        return Consul.json(node.members().stream().map(AgentMember::of).toList());
-    }
-
-    /** Returns this agent's own address: there is no leader, but clients use this endpoint as a health check. */
-    Response leader(Request request) {
-        return Consul.json(node.health().isCurrent() ? node.address().toString() : ""); // as Consul without a leader
-    }
-
-    Response peers(Request request) {
-        return Consul.json(List.of(node.address().toString()));
-    }
-
-    Response services(Request request) {
-        Map<String, AgentService> services = AgentService.byId(local.all());
-        services.values().removeIf(Consul.filter(request).negate());
-        return Consul.json(services);
-    }
-
-    Response service(Request request) {
-        String id = request.pathParam();
-        for (Service service : local.all()) if (service.id().equals(id)) return Consul.json(AgentService.of(service));
-        return Response.text(404, "unknown service ID: " + id);
     }
 
     Response registerService(Request request) throws IOException {
@@ -106,14 +62,6 @@ final class AgentEndpoints {
     Response maintenance(Request request) {
         local.setMaintenance(request.pathParam(), request.query("enable").equals("true"), request.query("reason"));
         return Response.EMPTY;
-    }
-
-    Response checks(Request request) {
-        Map<String, CheckStatus> checks = new TreeMap<>();
-        for (Service service : local.all())
-            for (CheckStatus check : CheckStatus.ofService(node.name(), service)) checks.put(check.checkId(), check);
-        checks.values().removeIf(Consul.filter(request).negate());
-        return Consul.json(checks);
     }
 
     Response registerCheck(Request request) throws IOException {
@@ -147,26 +95,6 @@ final class AgentEndpoints {
                     403,
                     "registering a script check requires checks.scripts = true and http.token;"
                             + " or define the service in the configuration file");
-    }
-
-    /** Reports the worst health of the matching local services as a status code, for load balancers. */
-    Response health(Request request, Function<Service, String> key) {
-        String value = request.pathParam();
-        List<Service> services = local.all().stream()
-                .filter(service -> key.apply(service).equals(value))
-                .toList();
-        if (services.isEmpty()) return Response.text(404, "unknown service: " + value);
-        Health worst = services.stream()
-                .map(Service::health)
-                .max(Comparator.naturalOrder())
-                .orElseThrow();
-        return Consul.json(services.stream()
-                        .map(service -> new Consul.ServiceHealth(
-                                Consul.status(service.health()),
-                                AgentService.of(service),
-                                CheckStatus.ofService(node.name(), service)))
-                        .toList())
-                .withStatus(worst == Health.PASSING ? 200 : worst == Health.WARNING ? 429 : 503);
     }
 
     /** Joins a seed. Rejects an unknown host up front, since the node would retry it indefinitely. */

@@ -1,7 +1,6 @@
 package dev.grapevine.agent.api;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.api.Consul.AgentService;
 import dev.grapevine.agent.api.Consul.CatalogService;
@@ -9,18 +8,19 @@ import dev.grapevine.agent.api.Consul.CheckStatus;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.catalog.Host;
 import dev.grapevine.agent.catalog.Instance;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,10 +31,15 @@ final class CatalogEndpoints {
 
     private final Catalog catalog;
     private final Grapevine node;
+    private final Documents documents;
+    private final boolean preferZone;
 
-    CatalogEndpoints(Catalog catalog) {
+    /** @param preferZone the default of the parameter {@code prefer-zone} */
+    CatalogEndpoints(Catalog catalog, boolean preferZone) {
         this.catalog = catalog;
         this.node = catalog.node();
+        this.documents = new Documents(catalog);
+        this.preferZone = preferZone;
     }
 
     Response datacenters(Request request) {
@@ -42,73 +47,79 @@ final class CatalogEndpoints {
     }
 
     Response nodes(Request request) throws InterruptedException {
+        Predicate<Object> filter = Filter.of(request, Consul.Node.class);
         return queryCluster(
                 request,
                 Catalog.NODES,
-                () -> selectHosts(request).stream()
-                        .map(host -> Consul.Node.of(host, catalog))
-                        .filter(Consul.filter(request))
-                        .toList());
+                () -> selectHosts(request).stream().map(documents::node).filter(filter).toList());
     }
 
     Response node(Request request) throws InterruptedException {
-        return queryNode(request, AgentService::byId);
+        return queryNode(request, services -> services.collect(Collectors.toMap(AgentService::id, service -> service)));
     }
 
     Response nodeServices(Request request) throws InterruptedException {
-        return queryNode(
-                request, services -> services.stream().map(AgentService::of).toList());
+        return queryNode(request, Stream::toList);
     }
 
     Response services(Request request) throws InterruptedException {
-        Predicate<Object> filter = Consul.filter(request);
+        Predicate<Object> filter = Filter.of(request, CatalogService.class);
         boolean hasFilter = !request.query("filter").isEmpty();
         Predicate<Instance> selected = instance -> matchesNodeMeta(request, instance.host())
-                && (!hasFilter || filter.test(CatalogService.of(instance, catalog)));
+                && (!hasFilter || filter.test(documents.catalogService(instance)));
         // Any change to an instance can change what a filter selects.
         String resource = hasFilter || request.has("node-meta") ? Catalog.CHECKS : Catalog.SERVICES;
         return queryCluster(request, resource, () -> catalog.serviceTags(selected));
     }
 
     Response service(Request request) throws InterruptedException {
-        return queryInstances(request, instance -> Stream.of(CatalogService.of(instance, catalog)));
+        return queryInstances(request, CatalogService.class, documents::catalogService, instance -> true);
     }
 
     Response serviceHealth(Request request) throws InterruptedException {
         boolean passingOnly = request.flag("passing");
         return queryInstances(
                 request,
-                instance -> passingOnly && instance.health() != Health.PASSING
-                        ? Stream.empty()
-                        : Stream.of(Consul.ServiceEntry.of(instance, catalog)));
+                Consul.ServiceEntry.class,
+                documents::entry,
+                instance -> !passingOnly || instance.health() == Health.PASSING);
     }
 
     Response serviceChecks(Request request) throws InterruptedException {
-        return queryInstances(
-                request, instance -> CheckStatus.ofService(instance.host().name(), instance.service()).stream());
-    }
-
-    Response nodeChecks(Request request) throws InterruptedException {
-        String name = request.pathParam();
-        return queryCluster(
+        Predicate<Object> filter = Filter.of(request, CheckStatus.class);
+        return queryService(
                 request,
-                Catalog.CHECKS,
-                () -> catalog.host(name).stream()
-                        .flatMap(this::checksOf)
-                        .filter(Consul.filter(request))
+                instances -> instances.stream()
+                        .flatMap(instance -> documents.checks(instance).stream())
+                        .filter(filter)
                         .toList());
     }
 
+    Response nodeChecks(Request request) throws InterruptedException {
+        String name = required(request, "node");
+        Predicate<Object> filter = Filter.of(request, CheckStatus.class);
+        return queryCluster(
+                request,
+                Catalog.CHECKS,
+                () -> catalog.host(name).stream().flatMap(this::checksOf).filter(filter).toList());
+    }
+
     Response checksInState(Request request) throws InterruptedException {
-        String state = request.pathParam();
+        String state = required(request, "state");
+        Predicate<Object> filter = Filter.of(request, CheckStatus.class);
         return queryCluster(
                 request,
                 Catalog.CHECKS,
                 () -> selectHosts(request).stream()
                         .flatMap(this::checksOf)
                         .filter(check -> state.equals("any") || state.equals(check.status()))
-                        .filter(Consul.filter(request))
+                        .filter(filter)
                         .toList());
+    }
+
+    private static String required(Request request, String what) {
+        if (request.pathParam().isEmpty()) throw new HttpException(400, "the " + what + " is missing from the path");
+        return request.pathParam();
     }
 
     /** Runs a query over all members or services, whose result would be incomplete before the initial sync. */
@@ -120,37 +131,56 @@ final class CatalogEndpoints {
         });
     }
 
-    private Response queryNode(Request request, Function<List<Service>, Object> formatServices)
+    private Response queryNode(Request request, Function<Stream<AgentService>, Object> formatServices)
             throws InterruptedException {
-        String name = request.pathParam();
+        String name = required(request, "node");
+        Predicate<Object> filter = Filter.of(request, AgentService.class);
         return queryCluster(
                 request,
                 Catalog.CHECKS,
                 () -> catalog.host(name)
                         .map(host -> new Consul.CatalogNode(
-                                Consul.Node.of(host, catalog), formatServices.apply(catalog.servicesOf(host))))
+                                documents.node(host),
+                                formatServices.apply(instancesOf(host).map(documents::service).filter(filter))))
                         .orElse(null));
     }
 
-    /** Runs a query over the instances of the service in the request's path. */
-    private Response queryInstances(Request request, Function<Instance, Stream<?>> toDocuments)
+    /** Lists instances. The zone is chosen last, so that it is left only if nothing usable in it matches the query. */
+    private <T extends Record> Response queryInstances(
+            Request request, Class<T> type, Function<Instance, T> toDocument, Predicate<Instance> selected)
             throws InterruptedException {
-        String service = request.pathParam();
-        return BlockingQuery.read(catalog, request, service.toLowerCase(Locale.ROOT), () -> {
-            List<?> documents = selectInstances(request, service).stream()
-                    .flatMap(toDocuments)
-                    .filter(Consul.filter(request))
+        Predicate<Object> filter = Filter.of(request, type);
+        boolean hasFilter = !request.query("filter").isEmpty();
+        boolean ownZone = request.has("prefer-zone") ? request.flag("prefer-zone") : preferZone;
+        return queryService(request, all -> {
+            List<Instance> instances = all.stream()
+                    .filter(selected)
+                    .filter(instance -> !hasFilter || filter.test(toDocument.apply(instance)))
                     .toList();
-            BlockingQuery.requireServable(catalog, !documents.isEmpty());
-            return Consul.json(documents);
+            if (ownZone) instances = catalog.preferOwnZone(instances, instance -> instance.health() != Health.CRITICAL);
+            return instances.stream().map(toDocument).toList();
         });
+    }
+
+    /** Runs a query over the instances of the service in the request's path. */
+    private Response queryService(Request request, Function<List<Instance>, List<?>> query)
+            throws InterruptedException {
+        String service = required(request, "service");
+        return BlockingQuery.read(catalog, request, Catalog.serviceResource(service), () -> {
+            List<?> result = query.apply(selectInstances(request, service));
+            BlockingQuery.requireServable(catalog, !result.isEmpty());
+            return Consul.json(result);
+        });
+    }
+
+    private Stream<Instance> instancesOf(Host host) {
+        return catalog.servicesOf(host).stream().map(service -> new Instance(host, service));
     }
 
     private Stream<CheckStatus> checksOf(Host host) {
         return Stream.concat(
-                Stream.of(CheckStatus.ofNode(host, node)),
-                catalog.servicesOf(host).stream()
-                        .flatMap(service -> CheckStatus.ofService(host.name(), service).stream()));
+                documents.checks(host).stream(),
+                instancesOf(host).flatMap(instance -> documents.checks(instance).stream()));
     }
 
     private List<Host> selectHosts(Request request) {
@@ -174,7 +204,7 @@ final class CatalogEndpoints {
     private <T> List<T> sortByRtt(Request request, List<T> items, Function<T, String> memberName) {
         String near = request.query("near");
         if (near.isEmpty()) return items;
-        String origin = near.equals("_agent") ? node.name() : near;
+        String origin = near.equals("_agent") ? node.name() : catalog.host(near).map(Host::name).orElse(near);
         Map<String, Duration> rtts = new HashMap<>();
         for (T item : items) rtts.computeIfAbsent(memberName.apply(item), name -> rtt(origin, name));
         return items.stream()
@@ -193,7 +223,8 @@ final class CatalogEndpoints {
     private static boolean matchesNodeMeta(Request request, Host host) {
         for (String meta : request.queries("node-meta")) {
             String[] keyAndValue = meta.split(":", 2);
-            if (keyAndValue.length < 2 || !keyAndValue[1].equals(host.meta().get(keyAndValue[0]))) return false;
+            String value = keyAndValue.length < 2 ? "" : keyAndValue[1];
+            if (!value.equals(host.meta().get(keyAndValue[0]))) return false;
         }
         return true;
     }

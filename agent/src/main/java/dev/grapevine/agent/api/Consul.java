@@ -1,30 +1,25 @@
 package dev.grapevine.agent.api;
 
-import com.fasterxml.jackson.annotation.JsonPropertyOrder;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import dev.grapevine.Grapevine;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.grapevine.Service;
+import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.catalog.Catalog;
-import dev.grapevine.agent.catalog.Host;
-import dev.grapevine.agent.catalog.Instance;
-import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
+import dev.grapevine.core.Address;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -33,7 +28,9 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class Consul {
     private static final JsonMapper MAPPER =
-            JsonMapper.builder().propertyNamingStrategy(new GoNames()).build();
+            JsonMapper.builder().propertyNamingStrategy(new GoNames())
+.enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS) // equal documents are equal bytes
+.build();
 
     private Consul() {}
 
@@ -42,8 +39,12 @@ final class Consul {
 
         @Override
         public String translate(String name) {
-            return (Character.toUpperCase(name.charAt(0)) + name.substring(1)).replaceFirst("Id$", "ID");
+            return goName(name);
         }
+    }
+
+    static String goName(String name) {
+        return (Character.toUpperCase(name.charAt(0)) + name.substring(1)).replaceFirst("Id$", "ID");
     }
 
     static Response json(@Nullable Object document) {
@@ -55,13 +56,6 @@ final class Consul {
         if (!response.contentType().equals("application/json")) return response;
         byte[] body = MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(MAPPER.readTree(response.body()));
         return new Response(response.status(), response.contentType(), body, response.headers());
-    }
-
-    /** Returns a predicate for the request's {@code filter} parameter; without one, every document matches. */
-    static Predicate<Object> filter(Request request) {
-        if (request.query("filter").isEmpty()) return document -> true;
-        Filter filter = Filter.parse(request.query("filter"));
-        return document -> filter.matches(MAPPER.convertValue(document, new TypeReference<Map<String, Object>>() {}));
     }
 
     static String nodeId(String name) {
@@ -80,89 +74,111 @@ final class Consul {
             Map<String, String> taggedAddresses,
             Map<String, String> meta,
             long createIndex,
-            long modifyIndex) {
-        static Node of(Host host, Catalog catalog) {
-            String address = host.address();
-            Map<String, String> tagged = new TreeMap<>(Map.of("lan", address, "wan", address));
-            for (String own : host.addresses()) tagged.put(own.contains(":") ? "lan_ipv6" : "lan_ipv4", own);
-            return new Node(
-                    nodeId(host.name()),
-                    host.name(),
-                    address,
-                    catalog.datacenter(),
-                    tagged,
-                    host.meta(),
-                    1,
-                    catalog.index().index(Catalog.NODES));
-        }
-    }
+            long modifyIndex) {}
 
     record Weights(int passing, int warning) {}
 
+    record ServiceAddress(String address, int port) {}
+
+    /** Always empty, like {@link Connect} and {@code Kind}. Clients use them in filters to exclude the service mesh. */
+    record Proxy(
+            @JsonInclude(NON_EMPTY) String destinationServiceName,
+            @JsonInclude(NON_EMPTY) String destinationServiceId,
+            Map<String, String> meshGateway,
+            Map<String, String> expose) {
+        static final Proxy NONE = new Proxy("", "", Map.of(), Map.of());
+    }
+
+    record Connect(@JsonProperty("Native") @JsonInclude(NON_DEFAULT) boolean isNative) {
+        static final Connect NONE = new Connect(false);
+    }
+
     record AgentService(
+            @JsonInclude(NON_EMPTY) String kind,
             String id,
             String service,
             List<String> tags,
             String address,
-            Map<String, String> taggedAddresses,
+            @JsonInclude(NON_EMPTY) Map<String, ServiceAddress> taggedAddresses,
             Map<String, String> meta,
             int port,
             Weights weights,
             boolean enableTagOverride,
-            long createIndex,
-            long modifyIndex) {
+            Proxy proxy,
+            Connect connect,
+            @JsonInclude(NON_EMPTY) String contentHash,
+            @JsonInclude(NON_DEFAULT) long createIndex,
+            @JsonInclude(NON_DEFAULT) long modifyIndex) {
         static AgentService of(Service service) {
+            return of(service, "", 0, 0);
+        }
+
+        static AgentService of(Service service, String contentHash, long createIndex, long modifyIndex) {
             return new AgentService(
+                    "",
                     service.id(),
                     service.name(),
                     service.tags(),
                     service.address(),
-                    Map.of(),
+                    taggedAddressesOf(service),
                     service.metadata(),
                     service.port(),
-                    new Weights(service.weight(), 1),
+                    new Weights(service.weight(), service.warningWeight()),
                     false,
-                    1,
-                    1);
+                    Proxy.NONE,
+                    Connect.NONE,
+                    contentHash,
+                    createIndex,
+                    modifyIndex);
         }
 
-        static Map<String, AgentService> byId(Collection<Service> services) {
-            Map<String, AgentService> byId = new TreeMap<>();
-            for (Service service : services) byId.put(service.id(), of(service));
-            return byId;
+        /** As in Consul, a service's own IP address is the default for its family on both networks. */
+        private static Map<String, ServiceAddress> taggedAddressesOf(Service service) {
+            Map<String, ServiceAddress> tagged = new HashMap<>();
+            String own = service.address();
+            if (!own.isEmpty() && Address.parse(own, 1) != null)
+                for (String network : List.of("lan", "wan"))
+                    tagged.put(network + (own.contains(":") ? "_ipv6" : "_ipv4"), new ServiceAddress(own, service.port()));
+            service.taggedAddresses().forEach((tag, at) -> tagged.put(tag, new ServiceAddress(at.address(), at.port())));
+            return Map.copyOf(tagged);
         }
     }
 
     /** A service instance and its node, flattened into one object. */
-    @JsonPropertyOrder("host")
     record CatalogService(
-            @JsonUnwrapped Node host,
+            String id,
+            String node,
+            String address,
+            String datacenter,
+            Map<String, String> taggedAddresses,
+            Map<String, String> nodeMeta,
+            String serviceKind,
             String serviceId,
             String serviceName,
             List<String> serviceTags,
             String serviceAddress,
+            @JsonInclude(NON_EMPTY) Map<String, ServiceAddress> serviceTaggedAddresses,
             int servicePort,
             Map<String, String> serviceMeta,
             Weights serviceWeights,
-            boolean serviceEnableTagOverride) {
-        static CatalogService of(Instance instance, Catalog catalog) {
-            Service service = instance.service();
+            boolean serviceEnableTagOverride,
+            Proxy serviceProxy,
+            Connect serviceConnect,
+            long createIndex,
+            long modifyIndex) {
+        static CatalogService of(Node node, AgentService service) {
             return new CatalogService(
-                    Node.of(instance.host(), catalog),
-                    service.id(),
-                    service.name(),
-                    service.tags(),
-                    service.address(),
-                    service.port(),
-                    service.metadata(),
-                    new Weights(service.weight(), 1),
-                    false);
+                    node.id(), node.node(), node.address(), node.datacenter(), node.taggedAddresses(), node.meta(),
+                    service.kind(), service.id(), service.service(), service.tags(), service.address(), service.taggedAddresses(),
+                    service.port(), service.meta(), service.weights(), service.enableTagOverride(), service.proxy(), service.connect(),
+                    service.createIndex(), service.modifyIndex());
         }
     }
 
     /** A node with its services, which are a map by id or a list, depending on the endpoint. */
     record CatalogNode(Node node, Object services) {}
 
+    /** The result of a check. {@code definition} is empty, as it is in Consul for the checks that an agent runs. */
     record CheckStatus(
             String node,
             String checkId,
@@ -174,100 +190,23 @@ final class Consul {
             String serviceName,
             List<String> serviceTags,
             String type,
+            Map<String, String> definition,
             long createIndex,
             long modifyIndex) {
-        static List<CheckStatus> ofService(String node, Service service) {
-            return service.checks().stream()
-                    .map(check -> new CheckStatus(
-                            node,
-                            check.id(),
-                            check.name(),
-                            Consul.status(check.health()),
-                            "",
-                            check.output(),
-                            service.id(),
-                            service.name(),
-                            service.tags(),
-                            "",
-                            1,
-                            1))
-                    .toList();
-        }
-
-        /** Returns the node's liveness check. For a node that is down, its output is the failure evidence. */
-        static CheckStatus ofNode(Host member, Grapevine local) {
-            boolean live = member.isLive();
+        /** @param service null for a check of the node */
+        static CheckStatus of(String node, @Nullable Service service, Check check, long createIndex, long modifyIndex) {
             return new CheckStatus(
-                    member.name(),
-                    "serfHealth",
-                    "Serf Health Status",
-                    live ? "passing" : "critical",
-                    "",
-                    live ? "Agent alive and reachable" : local.describe(member.name()),
-                    "",
-                    "",
-                    List.of(),
-                    "",
-                    1,
-                    1);
+                    node, check.id(), check.name(), Consul.status(check.health()), check.notes(), check.output(),
+                    service == null ? "" : service.id(),
+                    service == null ? "" : service.name(),
+                    service == null ? List.of() : service.tags(),
+                    check.type(), Map.of(), createIndex, modifyIndex);
         }
     }
 
-    record ServiceEntry(Node node, AgentService service, List<CheckStatus> checks) {
-        static ServiceEntry of(Instance instance, Catalog catalog) {
-            List<CheckStatus> checks = new ArrayList<>();
-            checks.add(CheckStatus.ofNode(instance.host(), catalog.node()));
-            checks.addAll(CheckStatus.ofService(instance.host().name(), instance.service()));
-            return new ServiceEntry(Node.of(instance.host(), catalog), AgentService.of(instance.service()), checks);
-        }
-    }
+    record ServiceEntry(Node node, AgentService service, List<CheckStatus> checks) {}
 
-    record ServiceHealth(String aggregatedStatus, AgentService service, List<CheckStatus> checks) {}
-
-    /** A member as Serf describes it; {@code status} is 1 for alive, 3 for left and 4 for failed. */
-    record AgentMember(
-            String name,
-            String addr,
-            int port,
-            Map<String, String> tags,
-            int status,
-            int protocolMin,
-            int protocolMax,
-            int protocolCur,
-            int delegateMin,
-            int delegateMax,
-            int delegateCur) {
-        static AgentMember of(Member member) {
-            int status = member.isLive() ? 1 : member.status() == Status.LEFT ? 3 : 4;
-            return new AgentMember(
-                    member.name(),
-                    member.address().host(),
-                    member.address().port(),
-                    member.tags().asMap(),
-                    status,
-                    1,
-                    5,
-                    2,
-                    2,
-                    5,
-                    4);
-        }
-    }
-
-    record AgentConfig(
-            String datacenter,
-            String primaryDatacenter,
-            String nodeName,
-            String nodeId,
-            boolean server,
-            String version) {}
-
-    record AgentSelf(
-            AgentConfig config, AgentMember member, Map<String, String> meta, Map<String, Map<String, Long>> stats) {}
-
-    record Gauge(String name, long value) {}
-
-    record Metrics(List<Gauge> gauges) {}
+    record ServiceHealth(String aggregatedStatus, @Nullable AgentService service, List<CheckStatus> checks) {}
 
     /** A key and its value, which is in Base64 and null if empty. {@code flags} is an unsigned 64-bit number. */
     record KvPair(
@@ -277,18 +216,4 @@ final class Consul {
             @Nullable String value,
             long createIndex,
             long modifyIndex) {}
-
-    /** An element of {@code /v1/event/list}. */
-    record UserEvent(
-            @Nullable String id,
-            @Nullable String name,
-            @Nullable String payload,
-            String nodeFilter,
-            String serviceFilter,
-            String tagFilter,
-            int version,
-            long lTime) {}
-
-    /** The response of {@code /v1/event/fire}. */
-    record FiredEvent(String id, String name, String payload, int version, long lTime) {}
 }

@@ -13,7 +13,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -31,24 +30,33 @@ final class KvEndpoints {
 
     private final Catalog catalog;
     private final LwwMap map;
+    private final Revisions revisions;
 
     KvEndpoints(Catalog catalog) {
         this.catalog = catalog;
         this.map = catalog.node().state().lwwMap("kv");
-        map.listen("", change -> {
-            catalog.index().markChanged(ALL_KEYS);
-            catalog.index().markChanged(resource(change.key()));
-        });
+        this.revisions = new Revisions(catalog.index());
+        map.listen("", change -> onChanged(change.key()));
+    }
+
+    /** Wakes the watchers of a key and of the directories above it. Local writes do not wait for the listener. */
+    private void onChanged(String key) {
+        revisions.retain(resource(key), () -> map.get(key).isPresent() ? Set.of(key) : Set.of());
+        catalog.index().markChanged(resource(key));
+        catalog.index().markChanged(ALL_KEYS);
+        for (int slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1))
+            catalog.index().markChanged(directory(key.substring(0, slash + 1)));
     }
 
     Response get(Request request) throws InterruptedException {
         rejectConsensusOptions(request);
         String key = request.pathParam();
         boolean isPrefix = request.has("recurse") || request.has("keys");
-        return BlockingQuery.read(catalog, request, isPrefix ? ALL_KEYS : resource(key), () -> {
+        if (!isPrefix) requireKey(key);
+        return BlockingQuery.read(catalog, request, isPrefix ? directory(key) : resource(key), () -> {
             Response response = request.has("keys")
                     ? listKeys(key, request.query("separator"))
-                    : readValues(request, isPrefix ? keysWithPrefix(key) : List.of(key));
+                    : isPrefix ? readPrefix(key) : readKey(key, request.has("raw"));
             BlockingQuery.requireServable(catalog, response.status() == 200);
             return response;
         });
@@ -57,7 +65,7 @@ final class KvEndpoints {
     Response put(Request request) throws IOException, InterruptedException, TimeoutException {
         rejectConsensusOptions(request);
         String key = request.pathParam();
-        if (key.isEmpty()) throw new HttpException(400, "the key is missing");
+        requireKey(key);
         String flags = request.query("flags");
         byte[] body = request.body();
         try {
@@ -65,6 +73,7 @@ final class KvEndpoints {
                     .putLong(flags.isEmpty() ? 0 : Long.parseUnsignedLong(flags))
                     .put(body);
             map.put(key, stored.array()).get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            onChanged(key);
         } catch (NumberFormatException e) {
             throw new HttpException(400, "flags must be an unsigned 64-bit integer: '" + flags + "'");
         } catch (ExecutionException e) {
@@ -77,8 +86,11 @@ final class KvEndpoints {
 
     Response delete(Request request) throws ExecutionException, InterruptedException, TimeoutException {
         rejectConsensusOptions(request);
-        List<String> keys = request.has("recurse") ? keysWithPrefix(request.pathParam()) : List.of(request.pathParam());
-        for (String key : keys) map.remove(key).get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        if (!request.has("recurse")) requireKey(request.pathParam());
+        for (String key : request.has("recurse") ? map.keys(request.pathParam()) : Set.of(request.pathParam())) {
+            map.remove(key).get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            onChanged(key);
+        }
         return Consul.json(true);
     }
 
@@ -92,36 +104,51 @@ final class KvEndpoints {
         return ALL_KEYS + "/" + key;
     }
 
-    private List<String> keysWithPrefix(String prefix) {
-        return map.keys().stream().filter(key -> key.startsWith(prefix)).toList();
+    /** Returns the resource of the deepest directory that contains all keys with a prefix. */
+    private static String directory(String prefix) {
+        return ALL_KEYS + prefix.substring(0, prefix.lastIndexOf('/') + 1);
+    }
+
+    private static void requireKey(String key) {
+        if (key.isEmpty()) throw new HttpException(400, "the key is missing");
     }
 
     private Response listKeys(String prefix, String separator) {
         Set<String> keys = new TreeSet<>();
-        for (String key : keysWithPrefix(prefix)) {
+        for (String key : map.keys(prefix)) {
             int end = separator.isEmpty() ? -1 : key.indexOf(separator, prefix.length());
             keys.add(end < 0 ? key : key.substring(0, end + separator.length()));
         }
         return keys.isEmpty() ? NOT_FOUND : Consul.json(keys);
     }
 
-    private Response readValues(Request request, List<String> keys) {
-        List<Consul.KvPair> pairs =
-                keys.stream().map(this::pair).flatMap(Optional::stream).toList();
-        if (pairs.isEmpty()) return NOT_FOUND;
-        if (!request.has("raw")) return Consul.json(pairs);
-        byte[] data = map.get(keys.getFirst()).map(KvEndpoints::data).orElse(new byte[0]);
-        return new Response(200, "text/plain", data, Map.of());
+    private Response readPrefix(String prefix) {
+        List<Consul.KvPair> pairs = map.keys(prefix).stream()
+                .flatMap(key -> map.get(key).map(stored -> pair(key, stored)).stream())
+                .toList();
+        long newest = pairs.stream().mapToLong(Consul.KvPair::modifyIndex).max().orElse(0);
+        return pairs.isEmpty() ? NOT_FOUND : withIndex(Consul.json(pairs), newest);
     }
 
-    private Optional<Consul.KvPair> pair(String key) {
-        return map.get(key).map(stored -> {
-            long index = catalog.index().index(resource(key));
-            BigInteger flags = new BigInteger(1, stored, 0, Long.BYTES);
-            String value =
-                    stored.length == Long.BYTES ? null : Base64.getEncoder().encodeToString(data(stored));
-            return new Consul.KvPair(0, key, flags, value, index, index);
-        });
+    private Response readKey(String key, boolean raw) {
+        byte[] stored = map.get(key).orElse(null);
+        if (stored == null) return NOT_FOUND;
+        Consul.KvPair pair = pair(key, stored);
+        return withIndex(
+                raw ? new Response(200, "text/plain", data(stored), Map.of()) : Consul.json(List.of(pair)),
+                pair.modifyIndex());
+    }
+
+    /** Some clients block on the highest {@code ModifyIndex} rather than on the header, so the two must agree. */
+    private static Response withIndex(Response response, long index) {
+        return response.withHeaders(Map.of(BlockingQuery.INDEX, String.valueOf(index)));
+    }
+
+    private Consul.KvPair pair(String key, byte[] stored) {
+        Revisions.Revision revision = revisions.of(resource(key), key, Digest.of(stored));
+        BigInteger flags = new BigInteger(1, stored, 0, Long.BYTES);
+        String value = stored.length == Long.BYTES ? null : Base64.getEncoder().encodeToString(data(stored));
+        return new Consul.KvPair(0, key, flags, value, revision.createIndex(), revision.modifyIndex());
     }
 
     private static byte[] data(byte[] stored) {

@@ -8,7 +8,6 @@ import static dev.grapevine.agent.http.Route.Methods.READ;
 import static dev.grapevine.agent.http.Route.Methods.WRITE;
 import static dev.grapevine.agent.http.Route.route;
 
-import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.health.LocalServices;
@@ -25,6 +24,9 @@ public final class Routes {
     private final AgentEndpoints agent;
     private final OperatorEndpoints operator;
     private final CatalogEndpoints cluster;
+    private final SelfEndpoints self;
+    private final LocalEndpoints local;
+    private final CoordinateEndpoints coordinates;
     private final KvEndpoints kv;
     private final ClusterEvents stream;
     private final EventEndpoints events;
@@ -35,12 +37,16 @@ public final class Routes {
      * Creates the endpoints, which subscribe to the node.
      *
      * @param authenticated whether clients must present a token, without which they may not register script checks
+     * @param preferZone the default of the parameter {@code prefer-zone}
      */
-    public Routes(Catalog catalog, LocalServices services, AgentControl control, boolean authenticated) {
+    public Routes(Catalog catalog, LocalServices services, AgentControl control, boolean authenticated, boolean preferZone) {
         this.catalog = catalog;
         this.agent = new AgentEndpoints(catalog, services, authenticated);
         this.operator = new OperatorEndpoints(catalog, control);
-        this.cluster = new CatalogEndpoints(catalog);
+        this.cluster = new CatalogEndpoints(catalog, preferZone);
+        this.self = new SelfEndpoints(catalog, services, control);
+        this.local = new LocalEndpoints(catalog, services);
+        this.coordinates = new CoordinateEndpoints(catalog);
         this.kv = new KvEndpoints(catalog);
         this.stream = new ClusterEvents(catalog);
         this.events = new EventEndpoints(catalog, stream);
@@ -51,28 +57,28 @@ public final class Routes {
     /** Returns all routes, in the order in which they are matched. */
     public List<Route> table() {
         List<Route> routes = new ArrayList<>(List.of(
-                consul(READ, "/v1/agent/self", agent::self),
-                consul(READ, "/v1/agent/members", agent::members),
+                consul(READ, "/v1/agent/self", self::self),
+                consul(READ, "/v1/agent/members", self::members),
                 consul(READ, "/v1/agent/metrics", metrics::get),
                 consul(WRITE, "/v1/agent/join/<address>", agent::join),
                 consul(WRITE, "/v1/agent/force-leave/<node>", agent::forceLeave),
                 new Route(WRITE, "/v1/agent/leave", operator::leave),
                 consul(WRITE, "/v1/agent/reload", operator::reload),
                 consul(ANY, "/v1/operator/keyring", operator::keyring),
-                consul(READ, "/v1/agent/services", agent::services),
+                consul(READ, "/v1/agent/services", local::services),
                 consul(WRITE, "/v1/agent/service/register", agent::registerService),
                 consul(WRITE, "/v1/agent/service/deregister/<id>", agent::deregisterService),
                 consul(WRITE, "/v1/agent/service/maintenance/<id>", agent::maintenance),
-                consul(READ, "/v1/agent/service/<id>", agent::service),
-                consul(READ, "/v1/agent/checks", agent::checks),
+                consul(READ, "/v1/agent/service/<id>", local::service),
+                consul(READ, "/v1/agent/checks", local::checks),
                 consul(WRITE, "/v1/agent/check/register", agent::registerCheck),
                 consul(WRITE, "/v1/agent/check/deregister/<id>", agent::deregisterCheck),
                 consul(WRITE, "/v1/agent/check/pass/<id>", request -> agent.setCheck(request, Health.PASSING)),
                 consul(WRITE, "/v1/agent/check/warn/<id>", request -> agent.setCheck(request, Health.WARNING)),
                 consul(WRITE, "/v1/agent/check/fail/<id>", request -> agent.setCheck(request, Health.CRITICAL)),
                 consul(WRITE, "/v1/agent/check/update/<id>", agent::updateCheck),
-                consul(READ, "/v1/agent/health/service/id/<id>", request -> agent.health(request, Service::id)),
-                consul(READ, "/v1/agent/health/service/name/<name>", request -> agent.health(request, Service::name)),
+                consul(READ, "/v1/agent/health/service/id/<id>", local::healthById),
+                consul(READ, "/v1/agent/health/service/name/<name>", local::healthByName),
                 consul(READ, "/v1/catalog/datacenters", cluster::datacenters),
                 consul(READ, "/v1/catalog/nodes", cluster::nodes),
                 consul(READ, "/v1/catalog/node/<node>", cluster::node),
@@ -84,11 +90,16 @@ public final class Routes {
                 consul(READ, "/v1/health/checks/<name>", cluster::serviceChecks),
                 consul(READ, "/v1/health/node/<node>", cluster::nodeChecks),
                 consul(READ, "/v1/health/state/<state>", cluster::checksInState),
-                consul(READ, "/v1/status/leader", agent::leader),
-                consul(READ, "/v1/status/peers", agent::peers),
+                consul(READ, "/v1/coordinate/datacenters", coordinates::datacenters),
+                consul(READ, "/v1/coordinate/nodes", coordinates::nodes),
+                consul(READ, "/v1/coordinate/node/<node>", coordinates::node),
+                consul(READ, "/v1/agent/version", self::version),
+                consul(READ, "/v1/status/leader", self::leader),
+                consul(READ, "/v1/status/peers", self::peers),
                 consul(GET, "/v1/kv/<key>", kv::get),
                 consul(WRITE, "/v1/kv/<key>", kv::put),
                 consul(DELETE, "/v1/kv/<key>", kv::delete),
+                consul(GET, "/v1/kv", kv::get),
                 consul(WRITE, "/v1/event/fire/<name>", events::fire),
                 consul(READ, "/v1/event/list", events::list),
                 route(READ, "/v1/members", grapevine::members),

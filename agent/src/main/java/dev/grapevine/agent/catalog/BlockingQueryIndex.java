@@ -1,23 +1,25 @@
 package dev.grapevine.agent.catalog;
 
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The indexes behind blocking queries: one per watched resource, which increases when that resource changes. A flapping
- * service therefore wakes only its own watchers. Indexes start at the current time in milliseconds, so that they exceed
- * those issued before a restart.
+ * The indexes behind blocking queries: one per watched resource, which increases when that resource may have changed. A
+ * flapping service therefore wakes only its own watchers. {@link IndexClock} says where the numbers come from.
  *
- * <p>Clients can watch any name, so names are hashed to a fixed number of slots. A collision only causes a spurious
- * wake-up.
+ * <p>Clients can watch any name, so names are hashed to a fixed number of slots. A collision makes a query run again, but
+ * does not move its {@linkplain #indexOfAnswer answer's index}.
  */
 public final class BlockingQueryIndex {
     private static final int SLOTS = 1 << 16;
+    private static final int MAX_ANSWERS = 20_000; // twice the connections; beyond, an index may move without a change
 
     private static final class Slot {
         final ReentrantLock lock = new ReentrantLock();
@@ -29,9 +31,18 @@ public final class BlockingQueryIndex {
         }
     }
 
-    private final AtomicLong lastIndex = new AtomicLong(System.currentTimeMillis());
-    private final long initialIndex = lastIndex.get();
+    private record Answer(long digest, long index) {}
+
+    private final IndexClock clock = new IndexClock(InstantSource.system());
+    private final long initialIndex;
+    private final LinkedHashMap<Long, Answer> answers = new LinkedHashMap<>(16, 0.75f, true); // LRU; guarded by itself
     private final AtomicReferenceArray<@Nullable Slot> slots = new AtomicReferenceArray<>(SLOTS);
+
+    /** @param file where to keep what makes indexes increase across a restart; null to rely on the time alone */
+    public BlockingQueryIndex(@Nullable Path file) {
+        if (file != null) clock.persistIn(file);
+        initialIndex = clock.next();
+    }
 
     private Slot slot(String name) {
         int hash = name.hashCode() * 0x9E3779B9;
@@ -46,7 +57,7 @@ public final class BlockingQueryIndex {
         Slot slot = slot(name);
         slot.lock.lock();
         try {
-            slot.index = lastIndex.incrementAndGet();
+            slot.index = clock.next();
             slot.changed.signalAll();
         } finally {
             slot.lock.unlock();
@@ -61,9 +72,35 @@ public final class BlockingQueryIndex {
         Slot slot = slot(name);
         slot.lock.lock();
         try {
+            clock.publish(slot.index);
             return slot.index;
         } finally {
             slot.lock.unlock();
+        }
+    }
+
+    /** Returns the index for content that differs from what had {@code previous}, even if no listener has said so yet. */
+    public long indexAfter(String name, long previous) {
+        if (index(name) <= previous) markChanged(name);
+        return index(name);
+    }
+
+    /**
+     * Returns the index of a query's answer, which moves only if the answer does.
+     *
+     * @param query identifies the query with its parameters
+     * @param digest identifies the answer
+     * @param preferred the index to use for a new answer if that increases it; 0 for that of the resource
+     */
+    public long indexOfAnswer(String name, long query, long digest, long preferred) {
+        synchronized (answers) {
+            Answer last = answers.get(query);
+            if (last != null && last.digest == digest) return last.index;
+            long previous = last == null ? 0 : last.index;
+            long index = preferred > previous ? preferred : indexAfter(name, previous);
+            answers.put(query, new Answer(digest, index));
+            if (answers.size() > MAX_ANSWERS) answers.pollFirstEntry();
+            return index;
         }
     }
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * seed responds, non-empty results are served and all other queries fail.
  */
 public final class Catalog {
-    /** The {@link BlockingQueryIndex} resource for the service list. Each service is also a resource, by its name in lower case. */
+    /** The {@link BlockingQueryIndex} resource for the service list. */
     public static final String SERVICES = "/services";
 
     public static final String NODES = "/nodes";
@@ -42,7 +42,7 @@ public final class Catalog {
     private final String datacenter;
     private final @Nullable ConfirmedStatuses confirmed;
     private final Duration maxStale;
-    private final BlockingQueryIndex index = new BlockingQueryIndex();
+    private final BlockingQueryIndex index;
     private final List<Consumer<String>> serviceListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<String>> hostListeners = new CopyOnWriteArrayList<>();
     private final Map<String, Set<String>> tagsByService = new HashMap<>(); // guarded by itself
@@ -55,7 +55,8 @@ public final class Catalog {
      * @param keepHealthWhenIsolated whether to ignore member failures declared while this agent is isolated
      * @param maxStale see {@link #isTooStale}
      */
-    public Catalog(Grapevine node, String datacenter, boolean keepHealthWhenIsolated, Duration maxStale) {
+    public Catalog(Grapevine node, String datacenter, boolean keepHealthWhenIsolated, Duration maxStale, BlockingQueryIndex index) {
+        this.index = index;
         this.node = node;
         this.datacenter = datacenter;
         this.maxStale = maxStale;
@@ -64,15 +65,26 @@ public final class Catalog {
         node.services().onNodeChecks(this::notifyHostListeners);
         node.onMember(change -> notifyHostListeners(change.member().name()));
         onService(service -> {
-            index.markChanged(service.toLowerCase(Locale.ROOT));
+            index.markChanged(serviceResource(service));
             index.markChanged(CHECKS);
             if (updateTags(service)) index.markChanged(SERVICES);
         });
         onHost(host -> {
+            index.markChanged(hostResource(host));
             index.markChanged(NODES);
             index.markChanged(CHECKS);
         });
         sync();
+    }
+
+    /** Returns the {@link BlockingQueryIndex} resource for the instances of a service. */
+    public static String serviceResource(String service) {
+        return service.toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the {@link BlockingQueryIndex} resource for a host without its services. */
+    public static String hostResource(String host) {
+        return NODES + "/" + host.toLowerCase(Locale.ROOT);
     }
 
     public Grapevine node() {
@@ -93,7 +105,10 @@ public final class Catalog {
             List<Instance> instances = instances(service);
             if (instances.isEmpty()) return tagsByService.remove(service) != null;
             Set<String> tags = new HashSet<>();
-            for (Instance instance : instances) tags.addAll(instance.service().tags());
+            for (Instance instance : instances) {
+                tags.add(instance.service().name()); // each spelling is an entry of the list
+                for (String tag : instance.service().tags()) tags.add(instance.service().name() + "/" + tag);
+            }
             return !tags.equals(tagsByService.put(service, tags));
         }
     }

@@ -12,23 +12,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FilterTest {
-    private static final Map<String, Object> SERVICE = Map.of(
-            "Name",
-            "web server",
-            "Port",
-            80,
-            "Enabled",
-            true,
-            "Notes",
-            "",
-            "Tags",
-            List.of("v1", "blue"),
-            "Checks",
-            List.of(),
-            "Labels",
-            Map.of(),
-            "Meta",
-            Map.of("zone", "a"));
+    record Check(String status) {}
+
+    record Document(String name, int port, boolean enabled, String notes, List<String> tags, List<Check> checks,
+            List<Check> results, Map<String, String> labels, Map<String, String> meta) {}
+
+    private static final Document SERVICE = named("web server");
+
+    private static Document named(String name) {
+        return new Document(name, 80, true, "", List.of("v1", "blue"), List.of(), List.of(new Check("passing"), new Check("critical")), Map.of(), Map.of("zone", "a", "a.b", "c"));
+    }
+
+    private static Filter parse(String expression) {
+        return Filter.parse(expression, Document.class);
+    }
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -40,14 +37,22 @@ class FilterTest {
             Name == "web server"                      | true
             Name == `web server`                      | true
             Name == web                               | false
-            meta.ZONE == a                            | true
+            meta.zone == a                            | true
+            Meta.ZONE == a                            | false
+            Meta["a.b"] == c                          | true
+            Results.Status == critical                | true
+            Results.Status != critical                | true
+            Results.Status == warning                 | false
+            Checks.Status != critical                 | false
+            Enabled == T                              | true
+            Name matches `^\\w+ `                      | true
             Meta.zone == A                            | false
             Meta.missing == a                         | false
             Meta.missing != a                         | true
             Notes is empty                            | true
             Checks is empty                           | true
             Labels is empty                           | true
-            Missing is empty                          | true
+            Meta.missing is empty                     | true
             Tags is empty                             | false
             Meta is not empty                         | true
             Checks is not empty                       | false
@@ -78,13 +83,14 @@ class FilterTest {
             not (Port == 81 and Port == 82)           | true
             """)
     void evaluatesEveryOperator(String expression, boolean expected) {
-        assertThat(Filter.parse(expression).matches(SERVICE)).isEqualTo(expected);
+        assertThat(parse(expression).matches(SERVICE)).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "Port",
+"Missing is empty", "Results.Statuss == passing", "Port == eighty", "Tags == v1",
                 "Port ==",
                 "Port = 80",
                 "Port > 80",
@@ -96,21 +102,21 @@ class FilterTest {
                 "Name matches \"(\""
             })
     void rejectsAMalformedExpression(String expression) {
-        assertThatThrownBy(() -> Filter.parse(expression))
+        assertThatThrownBy(() -> parse(expression))
                 .isInstanceOfSatisfying(
                         HttpException.class, e -> assertThat(e.status).isEqualTo(400));
     }
 
     @Test
     void rejectsExcessiveNesting() {
-        assertThatThrownBy(() -> Filter.parse("not ".repeat(100) + "Port == 80"))
+        assertThatThrownBy(() -> parse("not ".repeat(100) + "Port == 80"))
                 .hasMessageContaining("nested too deeply");
     }
 
     @Test
     void aQuotedStringMayBeAsLongAsARequest() {
-        Filter filter = Filter.parse("Name == \"" + "x\\\"".repeat(10_000) + "\"");
-        assertThat(filter.matches(Map.of("Name", "x\"".repeat(10_000)))).isTrue();
-        assertThat(filter.matches(Map.of("Name", "x"))).isFalse();
+        Filter filter = parse("Name == \"" + "x\\\"".repeat(10_000) + "\"");
+        assertThat(filter.matches(named("x\"".repeat(10_000)))).isTrue();
+        assertThat(filter.matches(named("x"))).isFalse();
     }
 }

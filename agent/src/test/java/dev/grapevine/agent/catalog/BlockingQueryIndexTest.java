@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class BlockingQueryIndexTest {
-    private final BlockingQueryIndex index = new BlockingQueryIndex();
+    private final BlockingQueryIndex index = new BlockingQueryIndex(null);
 
     @Test
     void aChangeAdvancesOnlyItsOwnIndex() {

@@ -1,0 +1,73 @@
+package dev.grapevine.agent.api;
+
+import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.Host;
+import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.coordinates.Coordinate;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Consul's {@code /v1/coordinate}. Each request asks the members for their current Vivaldi coordinates; one that has
+ * never answered is omitted.
+ */
+final class CoordinateEndpoints {
+    private static final int MAX_CONCURRENT_LOOKUPS = 100;
+
+    record Coord(List<Double> vec, double error, double adjustment, double height) {
+        static Coord of(Coordinate coordinate) {
+            return new Coord(
+                    Arrays.stream(coordinate.vec()).boxed().toList(),
+                    coordinate.error(),
+                    coordinate.adjustment(),
+                    coordinate.height());
+        }
+    }
+
+    private record Entry(String node, String segment, Coord coord) {}
+
+    private final Catalog catalog;
+
+    CoordinateEndpoints(Catalog catalog) {
+        this.catalog = catalog;
+    }
+
+    /** Lists the servers of the WAN pool, of which there are none. */
+    Response datacenters(Request request) {
+        return Consul.json(List.of());
+    }
+
+    Response nodes(Request request) throws InterruptedException {
+        return BlockingQuery.run(catalog, request, Catalog.NODES, () -> {
+            BlockingQuery.requireServable(catalog, false);
+            return Consul.json(locate(catalog.hosts()));
+        });
+    }
+
+    Response node(Request request) throws InterruptedException {
+        return BlockingQuery.run(catalog, request, Catalog.NODES, () -> {
+            List<Entry> found = locate(catalog.host(request.pathParam()).stream().toList());
+            BlockingQuery.requireServable(catalog, !found.isEmpty());
+            return found.isEmpty() ? Response.EMPTY.withStatus(404) : Consul.json(found);
+        });
+    }
+
+    private List<Entry> locate(List<Host> hosts) {
+        List<Entry> entries = new ArrayList<>();
+        for (int start = 0; start < hosts.size(); start += MAX_CONCURRENT_LOOKUPS) {
+            List<CompletableFuture<Optional<Entry>>> lookups =
+                    hosts.subList(start, Math.min(start + MAX_CONCURRENT_LOOKUPS, hosts.size())).stream()
+                            .map(host -> catalog.node()
+                                    .coordinate(host.name())
+                                    .thenApply(found -> Optional.of(new Entry(host.name(), "", Coord.of(found))))
+                                    .exceptionally(unknown -> Optional.empty()))
+                            .toList();
+            for (var lookup : lookups) lookup.join().ifPresent(entries::add);
+        }
+        return entries;
+    }
+}
