@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * web?port=8080&tag=v2&meta=zone:a&check=ttl:Alive:passing:}.
  */
 final class ServiceCodec {
-    private static final int MAX_CHARS = 16_384;
+    private static final int MAX_CHARS = 131_072;
+    private static final String GENERATION = "&generation=";
 
     private ServiceCodec() {}
 
@@ -65,12 +66,13 @@ final class ServiceCodec {
     /** Parses a value written by a peer; returns null if it is malformed. Unknown fields are ignored. */
     static @Nullable Service parse(String id, String text) {
         int end = text.indexOf('?');
-        if (end < 0 || text.length() > MAX_CHARS) return null;
+        if (end < 0 || text.length() > MAX_CHARS + GENERATION.length() + 19) return null;
         try {
             Service service = Service.named(decode(text.substring(0, end))).id(id);
             List<String> tags = new ArrayList<>();
             Map<String, String> metadata = new HashMap<>();
             Map<String, Service.Endpoint> tagged = new HashMap<>();
+            Map<String, Check> checks = new TreeMap<>();
             for (String field : text.substring(end + 1).split("&")) {
                 int equals = field.indexOf('=');
                 if (equals < 0) continue;
@@ -89,20 +91,45 @@ final class ServiceCodec {
                     case "tag" -> tags.add(value);
                     case "meta" -> metadata.put(value, values.get(1));
                     case "check" ->
-                        service = service.with(new Check(
+                        checks.put(
                                 value,
-                                values.get(1),
-                                Health.valueOf(values.get(2).toUpperCase(Locale.ROOT)),
-                                values.get(3),
-                                values.size() > 4 ? values.get(4) : "",
-                                values.size() > 5 ? values.get(5) : ""));
+                                new Check(
+                                        value,
+                                        values.get(1),
+                                        Health.valueOf(values.get(2).toUpperCase(Locale.ROOT)),
+                                        values.get(3),
+                                        values.size() > 4 ? values.get(4) : "",
+                                        values.size() > 5 ? values.get(5) : ""));
                     default -> {}
                 }
             }
-            return service.tags(tags.toArray(String[]::new)).metadata(metadata).taggedAddresses(tagged);
+            return new Service(
+                    id,
+                    service.name(),
+                    service.address(),
+                    service.port(),
+                    tags,
+                    metadata,
+                    service.weight(),
+                    service.warningWeight(),
+                    tagged,
+                    List.copyOf(checks.values()),
+                    service.expiry());
         } catch (IllegalArgumentException | IndexOutOfBoundsException | DateTimeException e) {
             return null;
         }
+    }
+
+    /** Appends the generation of the node for which an encoded service holds. */
+    static String withGeneration(String text, long generation) {
+        return text + GENERATION + generation;
+    }
+
+    /** Returns what {@link #withGeneration} appended; {@code Long.MAX_VALUE} if there is nothing. */
+    static long generation(String text) {
+        int start = text.lastIndexOf(GENERATION);
+        String digits = start < 0 ? "" : text.substring(start + GENERATION.length());
+        return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : Long.MAX_VALUE;
     }
 
     /** Encodes the checks of a node, in the format of a service without other fields. */

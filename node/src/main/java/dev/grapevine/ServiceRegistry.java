@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -20,6 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +60,16 @@ public final class ServiceRegistry {
 
     private static final String NODE_CHECKS = "node-checks";
 
+    private static final Check UNCONFIRMED = new Check(
+            "_restart", "Restart", Health.CRITICAL, "the node has restarted and not registered this service again");
+
+    /** A service, and the last generation of its node for which it holds. */
+    private record Listed(Service service, long generation) {
+        Service on(@Nullable Member node) {
+            return node != null && node.generation() > generation ? service.with(UNCONFIRMED) : service;
+        }
+    }
+
     private record NodeChecksChanged(String member) implements ListenerRegistry.InternalEvent {}
 
     private record ServiceChanged(String name) implements ListenerRegistry.InternalEvent {}
@@ -67,10 +79,10 @@ public final class ServiceRegistry {
     private final Set<String> registered = new HashSet<>(); // ids registered by this process; guarded by itself
     private boolean hasSetNodeChecks; // guarded by registered
     private final ListenerRegistry listeners;
-    private final Map<String, SortedMap<String, Service>> byOwner = new HashMap<>(); // by id; guarded by this
+    private final Map<String, SortedMap<String, Listed>> byOwner = new HashMap<>(); // by id; guarded by this
     private final Map<String, List<Check>> nodeChecks = new HashMap<>(); // by member; guarded by this
     // Indexed by service name in any case, owner and id; guarded by this.
-    private final SortedMap<String, SortedMap<String, SortedMap<String, Service>>> byName =
+    private final SortedMap<String, SortedMap<String, SortedMap<String, Listed>>> byName =
             new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     private Map<String, Member> members = Map.of(); // guarded by this
     private long version = -1; // of members
@@ -105,8 +117,32 @@ public final class ServiceRegistry {
      * @return completes when the write is applied locally; fails if the registration is too large
      */
     public CompletableFuture<WriteResult> register(Service service) {
+        return register(service, text -> text);
+    }
+
+    /**
+     * Like {@link #register}, for a service whose health only this process can vouch for: once the node has restarted,
+     * members see the service as critical until it is registered again.
+     */
+    public CompletableFuture<WriteResult> registerUntilRestart(Service service) {
+        long generation = node.member(node.name()).map(Member::generation).orElse(0L);
+        return register(service, text -> ServiceCodec.withGeneration(text, generation));
+    }
+
+    /**
+     * Checks that a service can be registered.
+     *
+     * @throws IllegalArgumentException if its id exceeds 247 bytes, or its URL-encoded form 131,072 characters
+     */
+    public static void validate(Service service) {
+        if ((PREFIX + service.id()).getBytes(StandardCharsets.UTF_8).length > 255)
+            throw new IllegalArgumentException("service id must not exceed 247 bytes: " + service.id());
+        ServiceCodec.format(service);
+    }
+
+    private CompletableFuture<WriteResult> register(Service service, UnaryOperator<String> finisher) {
         try {
-            String text = ServiceCodec.format(service);
+            String text = finisher.apply(ServiceCodec.format(service));
             synchronized (registered) {
                 registered.add(service.id());
                 return node.state().nodeState().put(PREFIX + service.id(), text);
@@ -174,7 +210,8 @@ public final class ServiceRegistry {
         byName.getOrDefault(name, new TreeMap<>()).forEach((owner, services) -> {
             Member member = member(owner);
             if (member != null)
-                for (Service service : services.values()) found.add(new Instance(member, service, nodeChecks(owner)));
+                for (Listed listed : services.values())
+                    found.add(new Instance(member, listed.on(member), nodeChecks(owner)));
         });
         return found;
     }
@@ -188,14 +225,16 @@ public final class ServiceRegistry {
 
     /** Returns the services of a member. */
     public synchronized List<Service> of(String member) {
-        return List.copyOf(byOwner.getOrDefault(member, new TreeMap<>()).values());
+        return byOwner.getOrDefault(member, new TreeMap<>()).values().stream()
+                .map(listed -> listed.on(member(member)))
+                .toList();
     }
 
     /** Returns the names of all services in ascending order, in each spelling that an instance uses. */
     public synchronized Set<String> names() {
         Set<String> names = new TreeSet<>();
-        for (SortedMap<String, Service> services : byOwner.values())
-            for (Service service : services.values()) names.add(service.name());
+        for (SortedMap<String, Listed> services : byOwner.values())
+            for (Listed listed : services.values()) names.add(listed.service().name());
         return names;
     }
 
@@ -223,7 +262,7 @@ public final class ServiceRegistry {
 
     private synchronized List<String> namesOf(String owner) {
         return byOwner.getOrDefault(owner, new TreeMap<>()).values().stream()
-                .map(Service::name)
+                .map(listed -> listed.service().name())
                 .toList();
     }
 
@@ -261,30 +300,29 @@ public final class ServiceRegistry {
         String id = key.substring(PREFIX.length());
         Set<String> names = new HashSet<>();
         synchronized (this) {
-            Service now = node.state()
-                    .nodeState()
-                    .get(owner, key)
-                    .map(bytes -> ServiceCodec.parse(id, new String(bytes, StandardCharsets.UTF_8)))
+            String text = node.state().nodeState().getString(owner, key).orElse("");
+            Listed now = Optional.ofNullable(ServiceCodec.parse(id, text))
                     .filter(service ->
                             service.expiry().isZero() || !reaper.isExpired(service.expiry(), owner, member(owner)))
+                    .map(service -> new Listed(service, ServiceCodec.generation(text)))
                     .orElse(null);
-            SortedMap<String, Service> services = byOwner.computeIfAbsent(owner, k -> new TreeMap<>());
-            Service before = now == null ? services.remove(id) : services.put(id, now);
+            SortedMap<String, Listed> services = byOwner.computeIfAbsent(owner, k -> new TreeMap<>());
+            Listed before = now == null ? services.remove(id) : services.put(id, now);
             if (services.isEmpty()) byOwner.remove(owner);
             if (Objects.equals(before, now)) return;
             if (before != null) {
-                names.add(before.name());
+                names.add(before.service().name());
                 // Both maps exist while they contain a service.
-                SortedMap<String, SortedMap<String, Service>> owners =
-                        Objects.requireNonNull(byName.get(before.name()));
-                SortedMap<String, Service> instances = Objects.requireNonNull(owners.get(owner));
+                SortedMap<String, SortedMap<String, Listed>> owners =
+                        Objects.requireNonNull(byName.get(before.service().name()));
+                SortedMap<String, Listed> instances = Objects.requireNonNull(owners.get(owner));
                 instances.remove(id);
                 if (instances.isEmpty()) owners.remove(owner);
-                if (owners.isEmpty()) byName.remove(before.name());
+                if (owners.isEmpty()) byName.remove(before.service().name());
             }
             if (now != null) {
-                names.add(now.name());
-                byName.computeIfAbsent(now.name(), k -> new TreeMap<>())
+                names.add(now.service().name());
+                byName.computeIfAbsent(now.service().name(), k -> new TreeMap<>())
                         .computeIfAbsent(owner, k -> new TreeMap<>())
                         .put(id, now);
             }

@@ -57,7 +57,6 @@ public final class Agent implements AutoCloseable, AgentControl {
     private volatile String dns = "off";
     private volatile int dnsPort;
     private @Nullable LocalServices services;
-    private List<String> configuredServiceIds = List.of(); // ids of the services in the configuration file
 
     private Agent(Grapevine node, LocalKeyring keys, Settings initial, Supplier<Settings> loader) {
         this.node = node;
@@ -83,6 +82,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         AuthFilter.checkReadToken(token, settings.getString("http.read-token"));
         // Checked before the node starts, so that an agent that will exit does not join.
         Duration maxStale = settings.getDuration("max-stale");
+        settings.getDuration("checks.min-deregister-after");
         validatedServices(settings, settings.getBoolean("checks.scripts"));
         LocalKeyring keys = new LocalKeyring(settings.keys(), settings.dataDirectory());
         Agent agent = new Agent(NodeFactory.start(settings, keys), keys, settings, loader);
@@ -123,11 +123,14 @@ public final class Agent implements AutoCloseable, AgentControl {
         Catalog catalog = new Catalog(
                 node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"), maxStale,
  new BlockingQueryIndex(directory == null ? null : directory.resolve("index")));
-        LocalServices local = new LocalServices(node.services(), settings.getBoolean("checks.scripts"), directory);
+        LocalServices local = new LocalServices(
+                catalog,
+                settings.getBoolean("checks.scripts"),
+                settings.getDuration("checks.min-deregister-after"),
+                directory);
         resources.add(local);
         services = local;
         apply(settings);
-        local.removeStale(node.name());
         if (httpAddress != null) {
             Set<String> names = new HashSet<>(AuthFilter.localHostNames());
             names.addAll(settings.getList("http.names"));
@@ -200,24 +203,14 @@ public final class Agent implements AutoCloseable, AgentControl {
     private synchronized void apply(Settings settings) {
         LocalServices local = Objects.requireNonNull(services);
         List<Registration> configured = validatedServices(settings, local.allowsScripts());
-        List<String> ids = configured.stream().map(Registration::serviceId).toList();
-        try {
-            node.setTags(settings.tags()); // the last step that can reject its input
-            for (String previousId : configuredServiceIds) if (!ids.contains(previousId)) local.deregister(previousId);
-            configuredServiceIds = ids;
-            for (Registration registration : configured) local.register(registration, false);
-        } catch (HttpException e) {
-            throw new IllegalArgumentException("services: " + e.getMessage(), e);
-        }
+        node.setTags(settings.tags()); // the last step that can reject its input
+        local.configure(configured, List.of());
     }
 
     private static List<Registration> validatedServices(Settings settings, boolean allowScripts) {
         try {
             List<Registration> configured = settings.services();
-            List<String> ids = configured.stream().map(Registration::serviceId).toList();
-            if (ids.stream().distinct().count() < ids.size())
-                throw new HttpException(400, "duplicate ID (it defaults to the Name): " + ids);
-            for (Registration registration : configured) LocalServices.validate(registration, allowScripts);
+            LocalServices.validate(configured, List.of(), allowScripts);
             return configured;
         } catch (HttpException e) {
             throw new IllegalArgumentException("services: " + e.getMessage(), e);

@@ -72,6 +72,7 @@ public final class Settings {
             keep-health-when-isolated = false # while no member is reachable, serve the last known health
             max-stale = 15s      # how long state may lag before reads without ?stale, and DNS, fail
             checks.scripts = false       # let health checks run programs
+            checks.min-deregister-after = 1m # a shorter DeregisterCriticalServiceAfter is raised to this
             services = []                # services of this host, with Consul's names for their fields
             """;
 

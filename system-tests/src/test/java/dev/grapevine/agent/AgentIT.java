@@ -882,7 +882,7 @@ class AgentIT {
     @Test
     void aFailedHostsServiceIsDeregisteredAfterItsTimeout() throws Exception {
         Agent a = start("a", Map.of());
-        Agent b = start("b", Map.of());
+        Agent b = start("b", Map.of("checks.min-deregister-after", "0s"));
         start("c", Map.of());
         put(b, "/v1/agent/service/register", "{\"Name\": \"mail\"}");
         put(

@@ -4,10 +4,8 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.catalog.Catalog;
-import dev.grapevine.agent.health.HealthCheck;
+import dev.grapevine.agent.health.Fields;
 import dev.grapevine.agent.health.LocalServices;
-import dev.grapevine.agent.health.Registration;
-import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
@@ -28,74 +26,17 @@ import org.jspecify.annotations.Nullable;
 final class AgentEndpoints {
     private static final long COMMAND_TIMEOUT_SECONDS = 10;
 
-    private record CheckUpdate(
-            @Nullable String status, @Nullable String output) {}
-
     private record Deregistration(
             @Nullable String node,
             @JsonAlias("service_id") @Nullable String serviceId,
             @JsonAlias("check_id") @Nullable String checkId) {}
 
     private final Grapevine node;
-    private final LocalServices local;
-    private final boolean authenticated;
 
-    AgentEndpoints(Catalog catalog, LocalServices local, boolean authenticated) {
+    AgentEndpoints(Catalog catalog) {
         this.node = catalog.node();
-        this.local = local;
-        this.authenticated = authenticated;
     }
 
-    Response registerService(Request request) throws IOException {
-        Registration registration = request.json(Registration.class);
-        authorizeScripts(registration.allChecks());
-        local.register(registration, true);
-        return Response.EMPTY;
-    }
-
-    Response deregisterService(Request request) {
-        if (!local.deregister(request.pathParam()))
-            throw new HttpException(404, "unknown service ID: " + request.pathParam());
-        return Response.EMPTY;
-    }
-
-    Response maintenance(Request request) {
-        local.setMaintenance(request.pathParam(), request.query("enable").equals("true"), request.query("reason"));
-        return Response.EMPTY;
-    }
-
-    Response registerCheck(Request request) throws IOException {
-        CheckSpec check = request.json(CheckSpec.class);
-        authorizeScripts(List.of(check));
-        local.addCheck(check);
-        return Response.EMPTY;
-    }
-
-    Response deregisterCheck(Request request) {
-        local.removeCheck(request.pathParam());
-        return Response.EMPTY;
-    }
-
-    Response setCheck(Request request, Health health) {
-        local.report(request.pathParam(), health, request.query("note"));
-        return Response.EMPTY;
-    }
-
-    Response updateCheck(Request request) throws IOException {
-        CheckUpdate update = request.json(CheckUpdate.class);
-        Health health = HealthCheck.parseHealth(update.status(), Health.PASSING);
-        local.report(request.pathParam(), health, Objects.requireNonNullElse(update.output(), ""));
-        return Response.EMPTY;
-    }
-
-    /** Rejects script checks without a token: anyone who can reach the port could run programs as the agent's user. */
-    private void authorizeScripts(List<CheckSpec> checks) {
-        if (!authenticated && checks.stream().anyMatch(check -> !check.command().isEmpty()))
-            throw new HttpException(
-                    403,
-                    "registering a script check requires checks.scripts = true and http.token;"
-                            + " or define the service in the configuration file");
-    }
 
     /** Joins a seed. Rejects an unknown host up front, since the node would retry it indefinitely. */
     Response join(Request request) throws InterruptedException {
@@ -132,7 +73,7 @@ final class AgentEndpoints {
         Deregistration target = request.json(Deregistration.class);
         String name = target.node();
         if (name == null) throw new HttpException(400, "the field Node is missing");
-        if (CheckSpec.isSet(target.serviceId()) || CheckSpec.isSet(target.checkId()))
+        if (Fields.isSet(target.serviceId()) || Fields.isSet(target.checkId()))
             throw new HttpException(
                     400,
                     "deregister a service or check at its own agent, " + name

@@ -22,6 +22,7 @@ import java.util.List;
 public final class Routes {
     private final Catalog catalog;
     private final AgentEndpoints agent;
+    private final RegistrationEndpoints registration;
     private final OperatorEndpoints operator;
     private final CatalogEndpoints cluster;
     private final SelfEndpoints self;
@@ -41,7 +42,8 @@ public final class Routes {
      */
     public Routes(Catalog catalog, LocalServices services, AgentControl control, boolean authenticated, boolean preferZone) {
         this.catalog = catalog;
-        this.agent = new AgentEndpoints(catalog, services, authenticated);
+        this.agent = new AgentEndpoints(catalog);
+        this.registration = new RegistrationEndpoints(services, authenticated);
         this.operator = new OperatorEndpoints(catalog, control);
         this.cluster = new CatalogEndpoints(catalog, preferZone);
         this.self = new SelfEndpoints(catalog, services, control);
@@ -66,17 +68,18 @@ public final class Routes {
                 consul(WRITE, "/v1/agent/reload", operator::reload),
                 consul(ANY, "/v1/operator/keyring", operator::keyring),
                 consul(READ, "/v1/agent/services", local::services),
-                consul(WRITE, "/v1/agent/service/register", agent::registerService),
-                consul(WRITE, "/v1/agent/service/deregister/<id>", agent::deregisterService),
-                consul(WRITE, "/v1/agent/service/maintenance/<id>", agent::maintenance),
+                consul(WRITE, "/v1/agent/service/register", registration::registerService),
+                consul(WRITE, "/v1/agent/service/deregister/<id>", registration::deregisterService),
+                consul(WRITE, "/v1/agent/service/maintenance/<id>", registration::serviceMaintenance),
+                consul(WRITE, "/v1/agent/maintenance", registration::nodeMaintenance),
                 consul(READ, "/v1/agent/service/<id>", local::service),
                 consul(READ, "/v1/agent/checks", local::checks),
-                consul(WRITE, "/v1/agent/check/register", agent::registerCheck),
-                consul(WRITE, "/v1/agent/check/deregister/<id>", agent::deregisterCheck),
-                consul(WRITE, "/v1/agent/check/pass/<id>", request -> agent.setCheck(request, Health.PASSING)),
-                consul(WRITE, "/v1/agent/check/warn/<id>", request -> agent.setCheck(request, Health.WARNING)),
-                consul(WRITE, "/v1/agent/check/fail/<id>", request -> agent.setCheck(request, Health.CRITICAL)),
-                consul(WRITE, "/v1/agent/check/update/<id>", agent::updateCheck),
+                consul(WRITE, "/v1/agent/check/register", registration::registerCheck),
+                consul(WRITE, "/v1/agent/check/deregister/<id>", registration::deregisterCheck),
+                consul(WRITE, "/v1/agent/check/pass/<id>", request -> registration.setCheck(request, Health.PASSING)),
+                consul(WRITE, "/v1/agent/check/warn/<id>", request -> registration.setCheck(request, Health.WARNING)),
+                consul(WRITE, "/v1/agent/check/fail/<id>", request -> registration.setCheck(request, Health.CRITICAL)),
+                consul(WRITE, "/v1/agent/check/update/<id>", registration::updateCheck),
                 consul(READ, "/v1/agent/health/service/id/<id>", local::healthById),
                 consul(READ, "/v1/agent/health/service/name/<name>", local::healthByName),
                 consul(READ, "/v1/catalog/datacenters", cluster::datacenters),

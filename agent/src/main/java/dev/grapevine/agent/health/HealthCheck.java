@@ -2,231 +2,180 @@ package dev.grapevine.agent.health;
 
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.health.Registration.CheckSpec;
-import dev.grapevine.agent.http.HttpException;
-import java.io.File;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A health check of a local service. Its status changes once a result has repeated as often as the check's thresholds
- * require. Not thread-safe, except for {@link #run}.
+ * The state of a check. Its status changes once a result has repeated as often as its thresholds require. Times are
+ * those of an {@link AwakeClock}. Not thread-safe.
  */
-public final class HealthCheck {
-    static final int MAX_OUTPUT_CHARS = 200; // characters; the output is replicated to all members
-    private static final long OUTPUT_UPDATE_INTERVAL_NANOS =
-            60_000_000_000L; // between updates that change only the output
+final class HealthCheck {
+    static final int MAX_REPLICATED_CHARS = 256;
+    // The output may differ on every run, and each change is gossiped and wakes blocking queries.
+    private static final long FAILING_OUTPUT_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long PASSING_OUTPUT_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final long MAX_FIRST_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long ALIAS_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** The outcome of one run. */
-    record Result(Health health, String output) {}
+    /** A status as it is persisted; it holds until a time of the wall clock. */
+    record Saved(CheckType type, Health health, String output, long expiresMillis) {}
 
-    final String id;
-    final CheckSpec spec;
-    final AtomicBoolean running = new AtomicBoolean();
-    private final String name;
+    private final CheckDefinition definition;
+    private final CheckSpec spec;
+    private final long intervalNanos; // between runs, or the TTL
+    private final Duration deregisterAfter;
     private Health health;
-    private String output;
+    private String output = "";
+    private String replicatedOutput = "";
+    private boolean hasNewOutput;
     private int successes;
     private int failures;
-    private long lastUpdateNanos = System.nanoTime(); // of the last TTL update
-    private long criticalSinceNanos = System.nanoTime();
-    private long outputUpdatedNanos = System.nanoTime() - OUTPUT_UPDATE_INTERVAL_NANOS;
+    private boolean running;
+    private long updatedNanos;
+    private long nextRunNanos;
+    private long criticalSinceNanos;
+    private long replicatedNanos;
 
-    /** Returns the checks of a service. Those without an id are numbered as Consul does. */
-    static List<HealthCheck> of(Registration registration) {
-        List<CheckSpec> specs = registration.allChecks();
-        long numbered = specs.stream()
-                .filter(checkSpec -> !CheckSpec.isSet(checkSpec.serviceId()))
-                .count();
-        List<HealthCheck> checks = new ArrayList<>();
-        for (CheckSpec checkSpec : specs) {
-            String id = checkSpec.explicitId();
-            if (id == null)
-                id = "service:" + registration.serviceId() + (numbered == 1 ? "" : ":" + (checks.size() + 1));
-            String name = CheckSpec.isSet(checkSpec.name())
-                    ? String.valueOf(checkSpec.name())
-                    : "Service '" + registration.serviceName() + "' check";
-            checks.add(new HealthCheck(id, name, checkSpec));
-        }
-        return checks;
+    HealthCheck(CheckDefinition definition, Duration minDeregisterAfter, long nowNanos) {
+        this.definition = definition;
+        spec = definition.spec();
+        intervalNanos = switch (definition.type()) {
+            case TTL -> spec.ttlDuration().toNanos();
+            case ALIAS -> ALIAS_INTERVAL_NANOS;
+            default -> spec.intervalDuration().toNanos();
+        };
+        deregisterAfter = spec.deregisterAfter(minDeregisterAfter);
+        health = spec.initialHealth();
+        updatedNanos = nowNanos;
+        criticalSinceNanos = nowNanos;
+        replicatedNanos = nowNanos - PASSING_OUTPUT_INTERVAL_NANOS;
+        // Soon, with jitter so that checks do not all run together.
+        nextRunNanos = nowNanos + ThreadLocalRandom.current().nextLong(Math.min(intervalNanos, MAX_FIRST_DELAY_NANOS));
     }
 
-    private HealthCheck(String id, String name, CheckSpec spec) {
-        this.id = id;
-        this.name = name;
-        this.spec = spec;
-        this.health = parseHealth(spec.status(), Health.CRITICAL);
-        this.output = spec.notes() == null ? "" : spec.notes();
+    CheckDefinition definition() {
+        return definition;
     }
 
-    public static Health parseHealth(@Nullable String text, Health defaultHealth) {
-        if (text == null || text.isEmpty()) return defaultHealth;
-        try {
-            return Health.valueOf(text.toUpperCase(Locale.ROOT));
-        } catch (IllegalArgumentException unknown) {
-            throw new HttpException(400, "Status must be passing, warning or critical: '" + text + "'");
-        }
+    Health health() {
+        return health;
     }
 
-    /** Returns the current result, as it is replicated. */
-    Check state() {
-        return new Check(id, name, health, output.substring(0, Math.min(MAX_OUTPUT_CHARS, output.length())));
+    /** Returns zero if the check never deregisters its service. */
+    Duration deregisterAfter() {
+        return deregisterAfter;
     }
 
-    boolean isTtl() {
-        return CheckSpec.isSet(spec.ttl());
+    Check current() {
+        return definition.toCheck(health, output);
     }
 
-    /** Returns the interval between runs, or the TTL. */
-    Duration interval() {
-        return isTtl() ? spec.ttlDuration() : spec.intervalDuration();
+    /** Returns the result for other members, whose output is shorter and may be older. */
+    Check replicated() {
+        return definition.toCheck(health, replicatedOutput);
     }
 
-    /** Takes over the state of the same check from an earlier registration. */
+    /** Takes over the status of the check that this one replaces. As in Consul, a TTL starts anew. */
     void resume(HealthCheck previous) {
         health = previous.health;
         output = previous.output;
+        replicatedOutput = previous.replicatedOutput;
+        hasNewOutput = previous.hasNewOutput;
         successes = previous.successes;
         failures = previous.failures;
         criticalSinceNanos = previous.criticalSinceNanos;
-        outputUpdatedNanos = previous.outputUpdatedNanos;
+        replicatedNanos = previous.replicatedNanos;
     }
 
-    /** Applies a TTL update from the service. */
-    void report(Health reported, String note) {
-        lastUpdateNanos = System.nanoTime();
-        set(reported, note);
+    Saved save(long nowNanos, long nowMillis) {
+        long remainingMillis = TimeUnit.NANOSECONDS.toMillis(intervalNanos - (nowNanos - updatedNanos));
+        return new Saved(definition.type(), health, output, nowMillis + remainingMillis);
     }
 
-    /** Applies the result of a run. */
-    void record(Result result) {
+    /** Continues from a status that an earlier process saved. One that has expired can only make things worse. */
+    void restore(Saved saved, long nowNanos, long nowMillis) {
+        if (saved.type() != definition.type()) return;
+        long remainingNanos =
+                Math.clamp(TimeUnit.MILLISECONDS.toNanos(saved.expiresMillis() - nowMillis), 0, intervalNanos);
+        if (remainingNanos > 0 || saved.health().compareTo(health) >= 0) set(saved.health(), saved.output(), nowNanos);
+        updatedNanos = nowNanos - (intervalNanos - remainingNanos);
+        tick(nowNanos);
+    }
+
+    /** Sets the status regardless of thresholds, as a TTL update does. */
+    void set(Health newHealth, String text, long nowNanos) {
+        boolean changed = newHealth != health;
+        if (changed && newHealth == Health.CRITICAL) criticalSinceNanos = nowNanos;
+        health = newHealth;
+        updatedNanos = nowNanos;
+        output = shorten(text, spec.maxOutputChars());
+        hasNewOutput = !shorten(output, MAX_REPLICATED_CHARS).equals(replicatedOutput);
+        if (changed || isOutputDue(nowNanos)) replicateOutput(nowNanos);
+    }
+
+    /** Cuts a text to a length, and marks the cut. */
+    static String shorten(String text, int maxChars) {
+        if (text.length() <= maxChars) return text;
+        int end = maxChars - 1;
+        return text.substring(0, end > 0 && Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end) + "…";
+    }
+
+    private boolean isOutputDue(long nowNanos) {
+        return hasNewOutput
+                && nowNanos - replicatedNanos
+                        >= (health == Health.PASSING ? PASSING_OUTPUT_INTERVAL_NANOS : FAILING_OUTPUT_INTERVAL_NANOS);
+    }
+
+    private void replicateOutput(long nowNanos) {
+        replicatedOutput = shorten(output, MAX_REPLICATED_CHARS);
+        replicatedNanos = nowNanos;
+        hasNewOutput = false;
+    }
+
+    /** Returns whether a run is due, which then counts as in progress until {@link #finishRun}. */
+    boolean startRun(long nowNanos) {
+        CheckType type = definition.type();
+        if (running || nowNanos < nextRunNanos || !(type.isProbe() || type == CheckType.ALIAS)) return false;
+        running = true;
+        nextRunNanos = nowNanos + Math.min(intervalNanos, Long.MAX_VALUE / 2);
+        return true;
+    }
+
+    void finishRun(CheckResult result, long nowNanos) {
+        running = false;
         if (result.health() == Health.PASSING) {
             failures = 0;
-            if (++successes >= atLeastOne(spec.successBeforePassing())) set(Health.PASSING, result.output());
+            if (++successes >= spec.successesToPass()) set(Health.PASSING, result.output(), nowNanos);
             return;
         }
         successes = 0;
         failures++;
-        int critical = atLeastOne(spec.failuresBeforeCritical());
-        int warning = spec.failuresBeforeWarning() == null ? critical : atLeastOne(spec.failuresBeforeWarning());
-        if (result.health() == Health.CRITICAL && failures >= critical) set(Health.CRITICAL, result.output());
-        else if (failures >= warning) set(Health.WARNING, result.output());
+        if (failures >= spec.failuresToFail()) set(result.health(), result.output(), nowNanos);
+        else if (failures >= spec.failuresToWarn()) set(Health.WARNING, result.output(), nowNanos);
     }
 
-    private static int atLeastOne(@Nullable Integer number) {
-        return number == null ? 1 : Math.max(1, number);
-    }
-
-    private void set(Health newHealth, String text) {
-        long nowNanos = System.nanoTime();
-        if (newHealth == Health.CRITICAL && health != Health.CRITICAL) criticalSinceNanos = nowNanos;
-        // The output may differ on every run and each change is gossiped, so rate-limit those changes.
-        if (health != newHealth
-                || newHealth != Health.PASSING && nowNanos - outputUpdatedNanos >= OUTPUT_UPDATE_INTERVAL_NANOS) {
-            output = text;
-            outputUpdatedNanos = nowNanos;
+    /** Lets a TTL expire and a delayed output out. Returns whether {@link #replicated} changed. */
+    boolean tick(long nowNanos) {
+        if (definition.type() == CheckType.TTL
+                && health != Health.CRITICAL
+                && nowNanos - updatedNanos >= intervalNanos) {
+            set(
+                    Health.CRITICAL,
+                    output.isEmpty() ? "TTL expired" : "TTL expired (last output before timeout follows): " + output,
+                    nowNanos);
+            return true;
         }
-        health = newHealth;
+        if (!isOutputDue(nowNanos)) return false;
+        replicateOutput(nowNanos);
+        return true;
     }
 
-    /** Returns whether the check has been critical for longer than {@code DeregisterCriticalServiceAfter}. */
-    boolean shouldDeregister() {
-        Duration limit = spec.deregisterAfter();
-        return limit.isPositive()
-                && health == Health.CRITICAL
-                && System.nanoTime() - criticalSinceNanos > limit.toNanos();
-    }
-
-    /** Turns critical if the TTL has expired. */
-    void expire() {
-        if (System.nanoTime() - lastUpdateNanos > interval().toNanos() && health != Health.CRITICAL)
-            set(Health.CRITICAL, "TTL expired");
-    }
-
-    /** Runs the check and returns its result. May be called on any thread. */
-    Result run() throws InterruptedException {
-        try {
-            Duration timeout = spec.timeoutDuration();
-            if (CheckSpec.isSet(spec.http())) return new HttpCheck(spec).run();
-            if (CheckSpec.isSet(spec.tcp())) return runTcp(String.valueOf(spec.tcp()), timeout);
-            return runScript(spec.command(), timeout);
-        } catch (IOException | IllegalArgumentException failure) {
-            return new Result(Health.CRITICAL, describe(failure));
-        }
-    }
-
-    /** Describes a failure. The JDK's own messages are often a single word or a chain of class names. */
-    private String describe(Exception failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) root = root.getCause();
-        return switch (failure) {
-            case SocketTimeoutException timeout ->
-                "timed out after " + spec.timeoutDuration().toMillis() + " ms";
-            case UnknownHostException unknown -> "unknown host " + unknown.getMessage();
-            case ConnectException refused ->
-                "cannot connect: " + Objects.requireNonNullElse(refused.getMessage(), "Connection refused");
-            case NumberFormatException noPort -> "invalid port";
-            case SSLException tls -> "TLS failed: " + root.getMessage();
-            default -> "check failed: " + Objects.requireNonNullElse(failure.getMessage(), "unknown cause");
-        };
-    }
-
-    private static Result runTcp(String address, Duration timeout) throws IOException {
-        int colon = address.lastIndexOf(':');
-        if (colon < 0) return new Result(Health.CRITICAL, address + " has no port");
-        String host = address.substring(0, colon).replaceAll("^\\[|]$", "");
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(host, Integer.parseInt(address.substring(colon + 1))), (int)
-                    timeout.toMillis());
-            return new Result(Health.PASSING, "connected to " + address);
-        }
-    }
-
-    private static Result runScript(List<String> command, Duration timeout) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
-                .start();
-        try {
-            CompletableFuture<byte[]> output = new CompletableFuture<>();
-            Thread.ofVirtual().start(() -> {
-                try (InputStream in = process.getInputStream()) {
-                    output.complete(in.readNBytes(4096));
-                    in.transferTo(OutputStream.nullOutputStream());
-                } catch (IOException closed) {
-                    output.complete(new byte[0]);
-                }
-            });
-            if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                process.descendants().forEach(ProcessHandle::destroyForcibly);
-                return new Result(Health.CRITICAL, "timed out after " + timeout.toMillis() + " ms");
-            }
-            // A background child process may keep the output open.
-            byte[] head =
-                    output.completeOnTimeout(new byte[0], 1, TimeUnit.SECONDS).join();
-            String text = new String(head, StandardCharsets.UTF_8).strip();
-            int code = process.exitValue();
-            if (code == 0) return new Result(Health.PASSING, text);
-            return new Result(code == 1 ? Health.WARNING : Health.CRITICAL, "exit " + code + ": " + text);
-        } finally {
-            process.destroyForcibly();
-        }
+    /** Returns whether the check has been critical for longer than {@link #deregisterAfter}. */
+    boolean shouldDeregister(long nowNanos) {
+        return health == Health.CRITICAL
+                && deregisterAfter.isPositive()
+                && !definition.serviceId().isEmpty()
+                && nowNanos - criticalSinceNanos > deregisterAfter.toNanos();
     }
 }

@@ -1,9 +1,8 @@
 package dev.grapevine.agent.health;
 
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.health.HealthCheck.Result;
-import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
+import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Inet6Address;
@@ -13,11 +12,13 @@ import java.net.URI;
 import java.net.URL;
 import java.net.URLDecoder;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +28,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** One run of an HTTP health check. Each run has its own client, so that it tests a new connection. */
+/** One run of an HTTP health check. Each request has its own client, so that it tests a new connection. */
 final class HttpCheck {
     private static final int MAX_REDIRECTS = 5;
     private static final List<Integer> REDIRECT_STATUSES = List.of(301, 302, 303, 307, 308);
@@ -40,6 +42,8 @@ final class HttpCheck {
         if (System.getProperty(RESTRICTED_HEADERS) == null) System.setProperty(RESTRICTED_HEADERS, "host,connection");
     }
 
+    private static final Pattern ILLEGAL_IN_URL = Pattern.compile("[ \"<>\\\\^`{|}]|%(?!\\p{XDigit}{2})");
+
     private record Reply(int status, @Nullable String location, String body) {}
 
     private final CheckSpec spec;
@@ -48,46 +52,64 @@ final class HttpCheck {
 
     HttpCheck(CheckSpec spec) {
         this.spec = spec;
-        this.initialUri = URI.create(String.valueOf(spec.http()));
+        this.initialUri = parse(String.valueOf(spec.http()));
         this.deadlineNanos = System.nanoTime() + spec.timeoutDuration().toNanos();
     }
 
-    Result run() throws IOException, InterruptedException {
-        HttpClient.Builder builder =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY);
-        if (Boolean.TRUE.equals(spec.tlsSkipVerify())) builder.sslContext(InsecureTrustManager.context());
-        HttpClient client = builder.build();
-        try {
-            Reply reply = followRedirects(client);
-            int status = reply.status();
-            Health health = status / 100 == 2 ? Health.PASSING : status == 429 ? Health.WARNING : Health.CRITICAL;
-            return new Result(health, ("HTTP " + status + " " + reply.body().strip()).strip());
-        } finally {
-            client.shutdownNow();
-        }
+    /** Accepts what Go does: characters that ought to be percent-encoded, and an empty host for the local one. */
+    private static URI parse(String url) {
+        return URI.create(ILLEGAL_IN_URL
+                .matcher(url.replaceFirst("^(?i)(https?://)(?=:)", "$1localhost"))
+                .replaceAll(match -> "%%%02X".formatted((int) match.group().charAt(0))));
+    }
+
+    CheckResult run() throws IOException, InterruptedException {
+        Reply reply = followRedirects();
+        int status = reply.status();
+        Health health = status / 100 == 2 ? Health.PASSING : status == 429 ? Health.WARNING : Health.CRITICAL;
+        return new CheckResult(health, ("HTTP " + status + " " + reply.body().strip()).strip());
     }
 
     /** Follows redirects except from HTTPS to HTTP. The client's own policy would leak headers to other hosts. */
-    private Reply followRedirects(HttpClient client) throws IOException, InterruptedException {
+    private Reply followRedirects() throws IOException, InterruptedException {
         URI uri = initialUri;
-        String method = CheckSpec.isSet(spec.method()) ? String.valueOf(spec.method()) : "GET";
-        Reply reply = send(client, request(uri, method));
+        String method = Fields.firstSet(spec.method(), "GET");
+        Reply reply = exchange(uri, method);
         int maxRedirects = Boolean.TRUE.equals(spec.disableRedirects()) ? 0 : MAX_REDIRECTS;
         for (int i = 0;
                 i < maxRedirects && REDIRECT_STATUSES.contains(reply.status()) && reply.location() != null;
                 i++) {
-            URI next = uri.resolve(reply.location());
+            URI next = uri.resolve(parse(reply.location()));
             if (isHttps(uri) && !isHttps(next)) break;
             uri = next;
             if (reply.status() == 303 || (reply.status() < 303 && method.equals("POST"))) method = "GET";
-            reply = send(client, request(uri, method));
+            reply = exchange(uri, method);
         }
         return reply;
     }
 
-    private HttpRequest request(URI uri, String method) throws IOException {
+    private Reply exchange(URI uri, String method) throws IOException, InterruptedException {
         URL url = toUrl(uri);
-        InetAddress address = InetAddress.getByName(url.getHost()); // fails with a clearer error than the client's
+        Target target = Target.of(url.getHost(), url.getPort() < 0 ? url.getDefaultPort() : url.getPort());
+        return target.tryAddresses(deadlineNanos, (address, connectMillis) -> {
+            HttpClient.Builder builder = HttpClient.newBuilder()
+                    .version(HttpClient.Version.HTTP_1_1)
+                    .proxy(HttpClient.Builder.NO_PROXY)
+                    .connectTimeout(Duration.ofMillis(connectMillis));
+            if (isHttps(uri))
+                builder.sslContext(Tls.context(spec)).sslParameters(Tls.parameters(Tls.serverName(spec, target)));
+            HttpClient client = builder.build();
+            try {
+                return send(client, request(url, address.getAddress(), method));
+            } catch (HttpConnectTimeoutException e) {
+                throw new SocketTimeoutException();
+            } finally {
+                client.shutdownNow();
+            }
+        });
+    }
+
+    private HttpRequest request(URL url, InetAddress address, String method) throws IOException {
         Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         // Headers may hold secrets, which must not follow a redirect to another host.
         if (spec.header() != null
@@ -97,8 +119,11 @@ final class HttpCheck {
         if (url.getUserInfo() != null) headers.putIfAbsent("Authorization", List.of(basicAuth(url.getUserInfo())));
 
         URI target = URI.create(url.toString());
-        if (target.getHost() == null) {
-            // The client rejects host names with an underscore, which containers often have: connect by address.
+        // Given a name, the client tries only its first address, sends it in place of TLSServerName, and rejects an
+        // underscore, which the names of containers often have. In those cases, connect by address.
+        if (target.getHost() == null
+                || !address.equals(InetAddress.getByName(url.getHost()))
+                || Fields.isSet(spec.tlsServerName()) && Address.parse(url.getHost(), 1) == null) {
             String port = url.getPort() < 0 ? "" : ":" + url.getPort();
             String host =
                     address instanceof Inet6Address ? "[" + address.getHostAddress() + "]" : address.getHostAddress();
@@ -110,7 +135,9 @@ final class HttpCheck {
         if (method.equals("POST") || method.equals("PUT")) {
             headers.putIfAbsent("Content-Type", List.of("application/x-www-form-urlencoded"));
             request.method(method, BodyPublishers.ofString(Objects.requireNonNullElse(spec.body(), "")));
-        } else if (!method.equals("GET")) request.method(method, BodyPublishers.noBody());
+        } else if (Fields.isSet(spec.body()) && !method.equals("GET"))
+            request.method(method, BodyPublishers.ofString(String.valueOf(spec.body())));
+        else if (!method.equals("GET")) request.method(method, BodyPublishers.noBody());
         headers.remove("Content-Length"); // the client computes it
         headers.forEach((name, values) -> Json.orEmpty(values).forEach(value -> request.header(name, value)));
         return request.build();
@@ -121,7 +148,7 @@ final class HttpCheck {
         FutureTask<Reply> exchange = new FutureTask<>(() -> {
             HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
             try (InputStream body = response.body()) {
-                String head = new String(body.readNBytes(HealthCheck.MAX_OUTPUT_CHARS), StandardCharsets.UTF_8);
+                String head = new String(body.readNBytes(spec.maxOutputChars()), StandardCharsets.UTF_8);
                 return new Reply(
                         response.statusCode(),
                         response.headers().firstValue("Location").orElse(null),

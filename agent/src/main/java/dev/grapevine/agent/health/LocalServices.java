@@ -1,367 +1,298 @@
 package dev.grapevine.agent.health;
 
+import static dev.grapevine.agent.health.Inventory.NODE;
+
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.ServiceRegistry;
-import dev.grapevine.WriteResult;
-import dev.grapevine.agent.health.Registration.CheckSpec;
+import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
-import dev.grapevine.agent.http.Json;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The services of this host. Runs their checks, publishes changed results to the cluster, and persists the
- * registrations.
+ * The services and checks of this host. Runs the checks and publishes their results to the cluster. With a data
+ * directory, a method that changes something returns once the change is on disk, or throws an {@link HttpException} 500.
  */
 public final class LocalServices implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
-    private static final String MAINTENANCE = "_service_maintenance:";
     private static final int MAX_SERVICES = 10_000;
-    private static final int MAX_CONCURRENT_CHECKS = 100;
 
-    /**
-     * A service as stored in {@code services.json}, with the last results of its checks. The component names are the
-     * file's keys.
-     */
-    record StoredService(
-            Registration registration, @Nullable Check maintenance, List<Check> checks) {}
-
-    private static final class LocalService {
-        final Registration registration;
-        final boolean persistent; // false if the service comes from the configuration file
-        final Service service;
-        final List<HealthCheck> checks;
-        final List<ScheduledFuture<?>> scheduledRuns = new ArrayList<>();
-
-        @Nullable
-        Check maintenance;
-
-        @Nullable
-        Service published;
-
-        LocalService(Registration registration, boolean persistent) {
-            this.registration = registration;
-            this.persistent = persistent;
-            this.service = registration.service();
-            this.checks = HealthCheck.of(registration);
-        }
-
-        Service withCheckResults() {
-            Service result = service;
-            for (HealthCheck check : checks) result = result.with(check.state());
-            return maintenance == null ? result : result.with(maintenance);
-        }
-
-        StoredService toStored() {
-            return new StoredService(
-                    registration,
-                    maintenance,
-                    checks.stream().map(HealthCheck::state).toList());
-        }
-    }
-
-    private final ServiceRegistry registry;
+    private final Catalog catalog;
     private final boolean allowScripts;
-    private final @Nullable Path file;
-    private final SortedMap<String, LocalService> servicesById = new TreeMap<>(); // by id; guarded by this
-    private boolean writeScheduled; // guarded by this
-    private final ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(
-            1, Thread.ofPlatform().daemon().name("checks").factory());
-    // Platform threads: a DNS lookup pins the carrier of a virtual thread, and the HTTP server needs those carriers.
-    private final ThreadPoolExecutor checkExecutor = new ThreadPoolExecutor(
-            MAX_CONCURRENT_CHECKS,
-            MAX_CONCURRENT_CHECKS,
-            1,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().daemon().name("check-", 0).factory());
+    private final Journal journal;
+    private final ServicePublisher publisher;
+    private final CheckRunner runner;
+    private final Inventory inventory; // guarded by this
+    private boolean isStarted; // guarded by this
+    private boolean isClosed; // guarded by this
+    private volatile boolean isDiskFailing;
 
     /**
-     * Restores the persisted services.
+     * Reads the persisted state, which takes effect with the first {@link #configure}.
      *
      * @param allowScripts whether checks may run programs
+     * @param minDeregisterAfter the least {@code DeregisterCriticalServiceAfter}; shorter ones are raised to it
      * @param directory the data directory; null to persist nothing
      */
-    public LocalServices(ServiceRegistry registry, boolean allowScripts, @Nullable Path directory) throws IOException {
-        this.registry = registry;
+    public LocalServices(Catalog catalog, boolean allowScripts, Duration minDeregisterAfter, @Nullable Path directory)
+            throws IOException {
+        this.catalog = catalog;
         this.allowScripts = allowScripts;
-        this.file = directory == null ? null : directory.resolve("services.json");
-        scheduler.setRemoveOnCancelPolicy(true);
-        checkExecutor.allowCoreThreadTimeOut(true);
-        if (file != null && Files.exists(file)) load(file);
-    }
-
-    /** Loads what it can: a corrupt file or an invalid entry must not prevent the agent from starting. */
-    private void load(Path source) throws IOException {
-        Duration age = Duration.between(Files.getLastModifiedTime(source).toInstant(), Instant.now());
-        StoredService[] stored;
-        try {
-            stored = Json.read(Files.readAllBytes(source), StoredService[].class);
-        } catch (IllegalArgumentException e) {
-            Path backup = source.resolveSibling("services.damaged");
-            Files.move(source, backup, StandardCopyOption.REPLACE_EXISTING);
-            LOG.warn(
-                    "{} is corrupt and was moved to {}; its services must register again: {}",
-                    source,
-                    backup,
-                    e.getMessage());
-            return;
-        }
-        for (StoredService entry : stored)
-            try {
-                LocalService local = create(entry.registration(), true, allowScripts);
-                local.maintenance = entry.maintenance();
-                for (HealthCheck check : local.checks)
-                    for (Check lastResult : entry.checks())
-                        if (lastResult.id().equals(check.id) && age.compareTo(check.interval()) < 0)
-                            check.report(lastResult.health(), lastResult.output());
-                put(local);
-            } catch (RuntimeException failure) {
-                LOG.warn("skipping a persisted service: {}", failure.getMessage());
-            }
+        journal = new Journal(directory);
+        publisher = new ServicePublisher(catalog.node());
+        runner = new CheckRunner();
+        inventory = new Inventory(journal, publisher, minDeregisterAfter, runner::nowNanos);
     }
 
     /**
-     * Deregisters services that the cluster still attributes to this node from a previous run, now and whenever they
-     * reappear. Call it after all local services are registered.
-     */
-    public void removeStale(String node) {
-        registry.listen(name -> reconcile(node, name));
-        for (String name : registry.names()) reconcile(node, name);
-    }
-
-    private synchronized void reconcile(String node, String name) {
-        for (ServiceRegistry.Instance instance : registry.find(name)) {
-            if (!instance.node().name().equals(node)) continue;
-            String id = instance.service().id();
-            LocalService local = servicesById.get(id);
-            if (local == null) registry.deregister(id);
-            else if (!instance.service().equals(local.published)) registry.register(local.withCheckResults());
-        }
-    }
-
-    /**
-     * Registers or replaces a service.
+     * Validates the arguments of {@link #configure}.
      *
-     * @param persistent whether to persist it across restarts
-     * @throws HttpException if the service or one of its checks is invalid
+     * @throws HttpException naming the first definition that is invalid
      */
-    public synchronized void register(Registration registration, boolean persistent) {
-        if (servicesById.size() >= MAX_SERVICES && !servicesById.containsKey(registration.serviceId()))
-            throw new HttpException(429, "this agent has reached its limit of " + MAX_SERVICES + " services");
-        LocalService local = create(registration, persistent, allowScripts);
-        LocalService previous = servicesById.get(local.service.id());
-        if (previous != null) {
-            // Registering again must not reset the status of unchanged checks.
-            for (HealthCheck check : local.checks)
-                for (HealthCheck previousCheck : previous.checks)
-                    if (previousCheck.id.equals(check.id) && previousCheck.spec.equals(check.spec))
-                        check.resume(previousCheck);
-            local.maintenance = previous.maintenance;
-        }
-        put(local);
-        if (persistent || previous != null && previous.persistent) scheduleWrite();
-    }
-
-    /**
-     * Validates a registration without applying it.
-     *
-     * @throws HttpException if the service or one of its checks is invalid
-     */
-    public static void validate(Registration registration, boolean allowScripts) {
-        create(registration, false, allowScripts);
+    public static void validate(List<Registration> services, List<CheckSpec> checks, boolean allowScripts) {
+        Configuration.of(services, checks, allowScripts);
     }
 
     public boolean allowsScripts() {
         return allowScripts;
     }
 
-    private static LocalService create(Registration registration, boolean persistent, boolean allowScripts) {
-        LocalService local = new LocalService(registration, persistent);
-        for (HealthCheck check : local.checks) check.spec.validate(allowScripts);
-        return local;
-    }
-
-    private synchronized void put(LocalService local) {
-        CompletableFuture<WriteResult> write = publish(local);
-        if (write.isCompletedExceptionally())
-            throw new HttpException(400, String.valueOf(write.exceptionNow().getMessage()));
-        LocalService previous = servicesById.put(local.service.id(), local);
-        if (previous != null) previous.scheduledRuns.forEach(run -> run.cancel(false));
-        for (HealthCheck check : local.checks) schedule(local, check);
-    }
-
-    private void schedule(LocalService local, HealthCheck check) {
-        long nanos = check.interval().toNanos();
-        // Run soon, with jitter so that checks do not all fire together.
-        long initialDelay =
-                check.isTtl() ? nanos / 4 : ThreadLocalRandom.current().nextLong(Math.min(nanos, 1_000_000_000L));
-        long period = check.isTtl() ? Math.max(nanos / 4, 100_000_000L) : nanos;
-        local.scheduledRuns.add(
-                scheduler.scheduleWithFixedDelay(() -> run(local, check), initialDelay, period, TimeUnit.NANOSECONDS));
-    }
-
-    private void run(LocalService local, HealthCheck check) {
-        if (check.isTtl()) {
-            apply(local, check, check::expire);
-            return;
+    /**
+     * Replaces all that came from configuration files. A definition there wins over one with its id that came over HTTP.
+     *
+     * @param checks of the node, or with a {@code ServiceID} of one of {@code services}
+     * @throws HttpException if a definition is invalid; then nothing changes
+     */
+    public synchronized void configure(List<Registration> services, List<CheckSpec> checks) {
+        Configuration files = Configuration.of(services, checks, allowScripts);
+        Map<String, Journal.Entry> saved = isStarted ? Map.of() : journal.entries();
+        inventory.retainFromFile(files.services().keySet(), files.checks().keySet());
+        for (Registration service : files.services().values()) inventory.putService(service, true);
+        for (CheckDefinition check : files.checks().values()) {
+            Journal.Entry entry = saved.get(Journal.Entry.checkKey(check.id()));
+            inventory.putCheck(check, true, entry == null ? null : entry.status());
         }
-        if (!check.running.compareAndSet(false, true)) return; // the previous run is still in progress
-        checkExecutor.execute(() -> {
+        if (!isStarted) restore(saved.values());
+        inventory.commit();
+        if (isStarted) return;
+        isStarted = true;
+        publisher.removeStale();
+        runner.onTick(this::tick);
+    }
+
+    /** Adds what was registered over HTTP before a restart, and forgets the rest. */
+    private void restore(Collection<Journal.Entry> saved) {
+        // All is deleted first; the commit writes what is kept in the same line.
+        journal.append(saved.stream()
+                .map(entry -> new Journal.Entry(entry.key(), null, null, null))
+                .toList());
+        for (Journal.Entry entry : saved)
             try {
-                HealthCheck.Result result = check.run();
-                apply(local, check, () -> check.record(result));
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            } finally {
-                check.running.set(false);
+                if (entry.service() != null && inventory.service(entry.service().serviceId()) == null)
+                    inventory.putService(entry.service(), false);
+            } catch (HttpException e) {
+                LOG.warn("skipping a persisted service: {}", e.getMessage());
             }
-        });
-    }
-
-    private synchronized void apply(LocalService local, HealthCheck check, Runnable result) {
-        if (servicesById.get(local.service.id()) != local) return; // replaced in the meantime
-        result.run();
-        if (check.shouldDeregister()) {
-            LOG.info("deregistering service {}: critical for too long", local.service.id());
-            deregister(local.service.id());
-        } else publish(local);
-    }
-
-    private CompletableFuture<WriteResult> publish(LocalService local) {
-        Service current = local.withCheckResults();
-        if (current.equals(local.published)) return CompletableFuture.completedFuture(null);
-        if (local.published != null && local.published.health() != current.health())
-            LOG.info("service {} is {}", current.id(), current.health());
-        local.published = current;
-        CompletableFuture<WriteResult> write = registry.register(current);
-        write.whenComplete((result, failure) -> {
-            if (failure != null) LOG.warn("cannot publish service {}: {}", current.id(), failure.toString());
-        });
-        return write;
-    }
-
-    /** Removes a local service. Returns false if there is none with this id. */
-    public synchronized boolean deregister(String id) {
-        LocalService removed = servicesById.remove(id);
-        if (removed == null) return false;
-        removed.scheduledRuns.forEach(run -> run.cancel(false));
-        registry.deregister(id);
-        if (removed.persistent) scheduleWrite();
-        return true;
-    }
-
-    /** Applies an update to a TTL check. */
-    public synchronized void report(String checkId, Health health, String note) {
-        LocalService local = serviceOfCheck(checkId);
-        for (HealthCheck check : local.checks) {
-            if (!check.id.equals(checkId)) continue;
-            if (!check.isTtl()) throw new HttpException(400, "check '" + checkId + "' is not a TTL check");
-            check.report(health, note);
+        for (Journal.Entry entry : saved) {
+            CheckDefinition check = entry.check();
+            if (check == null || inventory.check(check.id()) != null) continue;
+            if (check.serviceId().equals(NODE) || inventory.service(check.serviceId()) != null)
+                inventory.putCheck(check, false, entry.status());
         }
-        publish(local);
     }
 
-    private LocalService serviceOfCheck(String id) {
-        for (LocalService local : servicesById.values())
-            for (HealthCheck check : local.checks) if (check.id.equals(id)) return local;
-        throw new HttpException(404, "unknown check ID: " + id);
+    /**
+     * Registers or replaces a service. As in Consul, the checks that it already has stay, and keep their status.
+     *
+     * @param replaceChecks whether to remove the checks that the registration lacks; maintenance mode stays
+     * @throws HttpException if the service or one of its checks is invalid
+     */
+    public void register(Registration registration, boolean replaceChecks) {
+        registration.validate();
+        Service service = registration.toService(false);
+        List<CheckDefinition> checks = CheckDefinition.of(registration, allowScripts);
+        change(() -> {
+            if (inventory.serviceIds().size() >= MAX_SERVICES && inventory.service(service.id()) == null)
+                throw new HttpException(429, "this agent has reached its limit of " + MAX_SERVICES + " services");
+            List<CheckDefinition> others = new ArrayList<>(definitionsOf(service.id()));
+            others.removeIf(
+                    other -> checks.stream().anyMatch(check -> check.id().equals(other.id())));
+            List<CheckDefinition> dropped = others.stream()
+                    .filter(other -> replaceChecks && other.type() != CheckType.MAINTENANCE)
+                    .toList();
+            others.removeAll(dropped);
+            ServicePublisher.validateSize(
+                    service, Stream.concat(others.stream(), checks.stream()).toList());
+            inventory.putService(registration, false);
+            for (CheckDefinition check : dropped) inventory.removeCheck(check.id());
+            for (CheckDefinition check : checks) inventory.putCheck(check, false, null);
+        });
     }
 
-    /** Enables or disables maintenance mode, which makes the service critical. */
-    public synchronized void setMaintenance(String id, boolean enable, String reason) {
-        LocalService local = servicesById.get(id);
-        if (local == null) throw new HttpException(404, "unknown service ID: " + id);
-        String note = reason.isEmpty() ? "Maintenance mode is enabled for this service" : reason;
-        local.maintenance =
-                enable ? new Check(MAINTENANCE + id, "Service Maintenance Mode", Health.CRITICAL, note) : null;
-        publish(local);
-        scheduleWrite();
-    }
-
-    /** Adds a check to an existing service, or replaces the one with the same id. */
-    public synchronized void addCheck(CheckSpec spec) {
-        LocalService local = spec.serviceId() == null ? null : servicesById.get(spec.serviceId());
-        if (local == null) throw new HttpException(400, "ServiceID must name a service on this agent");
-        String id = spec.explicitId();
-        if (id == null) throw new HttpException(400, "the check's Name is missing");
-        List<CheckSpec> checks = local.registration.allChecks();
-        checks.removeIf(existing -> id.equals(existing.explicitId()));
-        checks.add(spec);
-        register(local.registration.withChecks(checks), local.persistent);
-    }
-
-    /** Removes a check that was added with {@link #addCheck}. */
-    public synchronized void removeCheck(String id) {
-        LocalService local = serviceOfCheck(id);
-        List<CheckSpec> checks = local.registration.allChecks();
-        if (!checks.removeIf(existing -> id.equals(existing.explicitId())))
-            throw new HttpException(
-                    400, "check '" + id + "' is part of a service definition: register the service again without it");
-        register(local.registration.withChecks(checks), local.persistent);
-    }
-
-    /** Returns the services with the current results of their checks. */
-    public synchronized Collection<Service> all() {
-        return servicesById.values().stream()
-                .map(LocalService::withCheckResults)
+    private List<CheckDefinition> definitionsOf(String serviceId) {
+        return inventory.checksOf(serviceId).stream()
+                .map(HealthCheck::definition)
                 .toList();
     }
 
-    /** Schedules a write, which coalesces a burst of changes. */
-    private void scheduleWrite() {
-        if (file == null || writeScheduled) return;
-        writeScheduled = true;
-        scheduler.schedule(this::writeFile, 100, TimeUnit.MILLISECONDS);
+    /** Removes a service with its checks; throws an {@link HttpException} 404 if it is unknown. */
+    public void deregister(String id) {
+        change(() -> inventory.removeService(requireService(id).id()));
     }
 
-    /** Replaces the file atomically. A failure, such as a full disk, is only logged. */
-    private synchronized void writeFile() {
-        writeScheduled = false;
-        if (file == null) return;
+    /** Adds a check to a service or, without a {@code ServiceID}, to the node. Replaces the one with the same id. */
+    public void addCheck(CheckSpec spec) {
+        CheckDefinition check = CheckDefinition.of(spec, allowScripts);
+        change(() -> {
+            if (!check.serviceId().equals(NODE) && inventory.service(check.serviceId()) == null)
+                throw new HttpException(400, "ServiceID '" + check.serviceId() + "' names no service on this agent");
+            put(check);
+        });
+    }
+
+    private void put(CheckDefinition check) {
+        String owner = check.serviceId();
+        ServicePublisher.validateSize(
+                owner.equals(NODE) ? Service.named(catalog.node().name()) : requireService(owner),
+                Stream.concat(definitionsOf(owner).stream(), Stream.of(check)).toList());
+        inventory.putCheck(check, false, null);
+    }
+
+    /** Removes a check; throws an {@link HttpException} 404 if it is unknown. */
+    public void removeCheck(String id) {
+        change(() -> inventory.removeCheck(requireCheck(id).definition().id()));
+    }
+
+    /** Applies an update to a TTL check. */
+    public void report(String checkId, Health health, String note) {
+        change(() -> {
+            HealthCheck check = requireCheck(checkId);
+            if (check.definition().type() != CheckType.TTL)
+                throw new HttpException(400, "check '" + checkId + "' is not a TTL check");
+            check.set(health, note, runner.nowNanos());
+            inventory.save(check);
+            inventory.markChanged(check);
+        });
+    }
+
+    /** Enables or disables the maintenance mode of a service, which makes it critical. */
+    public void setMaintenance(String id, boolean enable, String reason) {
+        change(() -> toggle(CheckDefinition.maintenance(requireService(id).id(), reason), enable));
+    }
+
+    /** Enables or disables the maintenance mode of the node, which makes all its services critical. */
+    public void setNodeMaintenance(boolean enable, String reason) {
+        change(() -> toggle(CheckDefinition.maintenance(NODE, reason), enable));
+    }
+
+    private void toggle(CheckDefinition maintenance, boolean enable) {
+        if (!enable) inventory.removeCheck(maintenance.id());
+        else if (inventory.check(maintenance.id()) == null) put(maintenance); // as in Consul, the first reason stays
+    }
+
+    private Service requireService(String id) {
+        Service service = inventory.service(id);
+        if (service == null) throw new HttpException(404, "unknown service ID: " + id);
+        return service;
+    }
+
+    private HealthCheck requireCheck(String id) {
+        HealthCheck check = inventory.check(id);
+        if (check == null) throw new HttpException(404, "unknown check ID: " + id);
+        return check;
+    }
+
+    /** Returns the services with the current results of their checks, sorted by id. */
+    public synchronized Collection<Service> all() {
+        return inventory.serviceIds().stream()
+                .map(id -> inventory.withChecks(id, HealthCheck::current))
+                .toList();
+    }
+
+    /** Returns the current results of the node's own checks, sorted by id. */
+    public synchronized List<Check> nodeChecks() {
+        return inventory.checksOf(NODE).stream().map(HealthCheck::current).toList();
+    }
+
+    /** Applies a change, and waits for the disk without holding up others. */
+    private void change(Runnable change) {
+        synchronized (this) {
+            if (isClosed) throw new HttpException(503, "the agent is shutting down");
+            change.run();
+            inventory.commit();
+        }
+        if (!sync())
+            throw new HttpException(
+                    500, "the change is in effect, but cannot be written to the data directory; see the agent's log");
+    }
+
+    private boolean sync() {
         try {
-            Path temporary = Files.createTempFile(file.getParent(), "services", ".new"); // readable by the owner only
-            try {
-                byte[] json = Json.write(servicesById.values().stream()
-                        .filter(local -> local.persistent)
-                        .map(LocalService::toStored)
-                        .toList());
-                Files.write(temporary, json, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
-                Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            } finally {
-                Files.deleteIfExists(temporary);
-            }
+            journal.sync();
+            isDiskFailing = false;
+            return true;
         } catch (IOException e) {
-            LOG.warn("cannot persist the services: {}", e.toString());
+            if (!isDiskFailing) LOG.warn("cannot persist the services: {}", e.toString());
+            isDiskFailing = true;
+            return false;
         }
     }
 
+    private void tick() {
+        synchronized (this) {
+            if (isClosed) return;
+            long nowNanos = runner.nowNanos();
+            for (HealthCheck check : inventory.checks()) tick(check, nowNanos);
+            inventory.commit();
+        }
+        if (!isDiskFailing) sync();
+    }
+
+    private void tick(HealthCheck check, long nowNanos) {
+        CheckDefinition definition = check.definition();
+        if (inventory.check(definition.id()) != check) return; // its service was just deregistered
+        if (check.tick(nowNanos)) inventory.markChanged(check);
+        if (check.shouldDeregister(nowNanos)) {
+            LOG.info("deregistering service {}: critical for too long", definition.serviceId());
+            inventory.removeService(definition.serviceId());
+        } else if (check.startRun(nowNanos)) {
+            if (definition.type() == CheckType.ALIAS) finish(check, AliasCheck.run(definition, catalog));
+            else if (definition.type() == CheckType.SCRIPT && !allowScripts) // restored from a run that allowed them
+            finish(check, new CheckResult(Health.CRITICAL, "script checks are disabled: set checks.scripts = true"));
+            else runner.probe(definition, result -> finish(check, result));
+        }
+    }
+
+    private synchronized void finish(HealthCheck check, CheckResult result) {
+        if (isClosed || inventory.check(check.definition().id()) != check) return; // replaced in the meantime
+        Check before = check.replicated();
+        check.finishRun(result, runner.nowNanos());
+        if (check.replicated().equals(before)) return;
+        inventory.save(check);
+        inventory.markChanged(check);
+        inventory.commit();
+    }
+
     @Override
-    public synchronized void close() {
-        scheduler.shutdownNow();
-        checkExecutor.shutdownNow();
-        writeFile(); // includes the latest check results
+    public void close() {
+        synchronized (this) {
+            isClosed = true;
+            if (isStarted) {
+                inventory.checks().forEach(inventory::save); // the latest results, which bridge a quick restart
+                inventory.commit();
+            }
+        }
+        sync();
+        runner.close();
     }
 }

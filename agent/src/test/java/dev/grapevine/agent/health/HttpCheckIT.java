@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.health.HealthCheck.Result;
-import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,13 +57,13 @@ class HttpCheckIT {
         }
     }
 
-    private Result run(String method, String path) throws Exception {
+    private CheckResult run(String method, String path) throws Exception {
         return run(
                 "http://127.0.0.1:PORT" + path,
                 Map.of("Method", method, "Body", "b", "Header", Map.of("Secret", List.of("s"))));
     }
 
-    private Result run(String address, Map<String, Object> extraFields) throws Exception {
+    private CheckResult run(String address, Map<String, Object> extraFields) throws Exception {
         Map<String, Object> fields = new HashMap<>(extraFields);
         fields.put("Timeout", "1m");
         fields.put("HTTP", address.replace("PORT", "" + server.getAddress().getPort()));
@@ -83,7 +81,7 @@ class HttpCheckIT {
             GET,  /302?/302?/302?/302?/302?/302?/, CRITICAL, HTTP 302 GET s
             """)
     void theFinalResponseDecides(String method, String path, Health health, String output) throws Exception {
-        assertThat(run(method, path)).isEqualTo(new Result(health, output));
+        assertThat(run(method, path)).isEqualTo(new CheckResult(health, output));
     }
 
     @ParameterizedTest
@@ -106,7 +104,7 @@ class HttpCheckIT {
     @Test
     void aRedirectIsCriticalIfTheCheckForbidsIt() throws Exception {
         assertThat(run("http://127.0.0.1:PORT/302?/200", Map.of("DisableRedirects", true)))
-                .isEqualTo(new Result(Health.CRITICAL, "HTTP 302 GET null"));
+                .isEqualTo(new CheckResult(Health.CRITICAL, "HTTP 302 GET null"));
     }
 
     @ParameterizedTest
@@ -121,7 +119,7 @@ class HttpCheckIT {
             Map<String, Object> check =
                     Map.of(kind, address.replace("PORT", "" + silent.getLocalPort()), "Timeout", timeout);
             Registration service = Json.convertStrictly(Map.of("Name", "web", "Check", check), Registration.class);
-            assertThat(HealthCheck.of(service).getFirst().run()).isEqualTo(new Result(Health.CRITICAL, output));
+            assertThat(Probes.run(service.allChecks().getFirst())).isEqualTo(new CheckResult(Health.CRITICAL, output));
         }
     }
 

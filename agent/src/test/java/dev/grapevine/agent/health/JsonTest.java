@@ -4,9 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.grapevine.Service.Health;
-import dev.grapevine.agent.health.LocalServices.StoredService;
-import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
 import java.util.List;
 import java.util.Map;
@@ -59,16 +56,5 @@ class JsonTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> read("{\"Connect\": " + "[".repeat(1_000) + "]".repeat(1_000) + "}"))
                 .withMessageContaining("depth");
-    }
-
-    @Test
-    void theFormatOfServicesJsonIsStable() throws Exception {
-        byte[] file;
-        try (var in = JsonTest.class.getResourceAsStream("services.json")) {
-            file = in.readAllBytes();
-        }
-        StoredService[] services = Json.read(file, StoredService[].class);
-        assertThat(services[0].checks().getFirst().health()).isEqualTo(Health.WARNING);
-        assertThat(new String(Json.write(services), UTF_8)).isEqualTo(new String(file, UTF_8));
     }
 }

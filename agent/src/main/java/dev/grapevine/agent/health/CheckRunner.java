@@ -1,0 +1,73 @@
+package dev.grapevine.agent.health;
+
+import dev.grapevine.Service.Health;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The threads and the clock on which checks run. */
+final class CheckRunner implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CheckRunner.class);
+    private static final int MAX_CONCURRENT_CHECKS = 100;
+    private static final long TICK_MILLIS = 100;
+
+    private final AwakeClock clock = new AwakeClock(System::nanoTime);
+    // Two threads, so that the clock is read while a tick waits for a lock.
+    private final ScheduledThreadPoolExecutor ticker = new ScheduledThreadPoolExecutor(
+            2, Thread.ofPlatform().daemon().name("checks-", 0).factory());
+    // Platform threads: a DNS lookup pins the carrier of a virtual thread, and the HTTP server needs those carriers.
+    private final ThreadPoolExecutor workers = new ThreadPoolExecutor(
+            MAX_CONCURRENT_CHECKS,
+            MAX_CONCURRENT_CHECKS,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name("check-", 0).factory(),
+            new ThreadPoolExecutor.DiscardPolicy()); // only once it is closed
+
+    CheckRunner() {
+        workers.allowCoreThreadTimeOut(true);
+        onTick(clock::nowNanos);
+    }
+
+    /** Returns the time of an {@link AwakeClock}. */
+    long nowNanos() {
+        return clock.nowNanos();
+    }
+
+    /** Runs a task ten times per second. */
+    void onTick(Runnable task) {
+        Runnable guarded = () -> {
+            try {
+                task.run();
+            } catch (RuntimeException e) { // would end the repetition
+                if (!ticker.isShutdown()) LOG.warn("cannot update the health checks", e);
+            }
+        };
+        ticker.scheduleWithFixedDelay(guarded, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Runs a probe on another thread. A failure during a pause of the agent may be its own, so it is tried again. */
+    void probe(CheckDefinition check, Consumer<CheckResult> onResult) {
+        workers.execute(() -> {
+            try {
+                long pauses = clock.pauses();
+                CheckResult result = Probes.run(check.spec());
+                if (result.health() != Health.PASSING && clock.pauses() != pauses) result = Probes.run(check.spec());
+                if (!workers.isShutdown()) onResult.accept(result);
+            } catch (InterruptedException closed) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        ticker.shutdownNow();
+        workers.shutdownNow();
+    }
+}

@@ -1,0 +1,176 @@
+package dev.grapevine.agent.health;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.grapevine.agent.http.Json;
+import java.io.BufferedOutputStream;
+import java.io.File;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Persists registrations and statuses in an append-only file. Each line is a JSON array of entries that count together
+ * or not at all. The file is rewritten once most of it is obsolete. Thread-safe.
+ */
+final class Journal {
+    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
+    private static final long MIN_REWRITE_BYTES = 1 << 20;
+
+    /**
+     * What is known about a service or a check; with nothing but the key, it is deleted. The component names are the
+     * file's keys.
+     *
+     * @param check null if it comes from a configuration file, of which only the status is kept
+     */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    record Entry(
+            String key,
+            @Nullable Registration service,
+            @Nullable CheckDefinition check,
+            HealthCheck.@Nullable Saved status) {
+        static Entry ofService(String id, @Nullable Registration service) {
+            return new Entry("service/" + id, service, null, null);
+        }
+
+        static Entry ofCheck(String id, @Nullable CheckDefinition check, HealthCheck.@Nullable Saved status) {
+            return new Entry(checkKey(id), null, check, status);
+        }
+
+        static String checkKey(String id) {
+            return "check/" + id;
+        }
+    }
+
+    private final @Nullable Path file;
+    private final Map<String, Entry> entries = new LinkedHashMap<>(); // guarded by this
+    private final List<Entry> unwritten = new ArrayList<>(); // guarded by this
+    private final ReentrantLock writeLock = new ReentrantLock();
+    private long bytesUntilRewrite; // 0 while the file may end in a partial line; guarded by writeLock
+
+    /** @param directory null to persist nothing */
+    Journal(@Nullable Path directory) throws IOException {
+        file = directory == null ? null : directory.resolve("services.jsonl");
+        if (directory == null || file == null) return;
+        Path legacy = directory.resolve(LegacyServicesFile.NAME);
+        if (Files.exists(legacy)) { // it is deleted below, so an earlier release ran here last
+            LegacyServicesFile.read(legacy).forEach(this::apply);
+            rewrite(file, entries.values());
+            Files.deleteIfExists(legacy);
+        } else if (Files.exists(file)) load(file);
+    }
+
+    /** Loads what it can: a corrupt file must not prevent the agent from starting. */
+    private void load(Path source) throws IOException {
+        String[] lines = new String(Files.readAllBytes(source), StandardCharsets.UTF_8).split("\n", -1);
+        // What follows the last line break was cut off by a crash, and never acknowledged.
+        for (int i = 0; i < lines.length - 1; i++)
+            try {
+                Json.orEmpty(Arrays.asList(Json.read(lines[i].getBytes(StandardCharsets.UTF_8), Entry[].class)))
+                        .forEach(this::apply);
+            } catch (IllegalArgumentException e) {
+                Path backup = source.resolveSibling("services.damaged");
+                Files.copy(source, backup, StandardCopyOption.REPLACE_EXISTING);
+                LOG.warn(
+                        "line {} of {} is corrupt and its changes are lost; {} is a copy: {}",
+                        i + 1,
+                        source,
+                        backup,
+                        e.getMessage());
+            }
+    }
+
+    /** Returns whether the entry changed anything. */
+    private boolean apply(Entry entry) {
+        if (entry.service() == null && entry.status() == null) return entries.remove(entry.key()) != null;
+        return !entry.equals(entries.put(entry.key(), entry));
+    }
+
+    synchronized Map<String, Entry> entries() {
+        return new LinkedHashMap<>(entries);
+    }
+
+    /** Adds entries that the next {@link #sync} writes together. */
+    synchronized void append(List<Entry> batch) {
+        if (file != null) for (Entry entry : batch) if (apply(entry)) unwritten.add(entry);
+    }
+
+    /** Returns once all entries appended so far are on disk. Concurrent callers share one fsync. */
+    void sync() throws IOException {
+        if (file == null) return;
+        writeLock.lock();
+        List<Entry> batch = List.of();
+        try {
+            List<Entry> all;
+            synchronized (this) {
+                if (unwritten.isEmpty()) return;
+                batch = List.copyOf(unwritten);
+                unwritten.clear();
+                all = bytesUntilRewrite <= 0 || !Files.exists(file) ? List.copyOf(entries.values()) : null;
+            }
+            if (all != null) rewrite(file, all);
+            else bytesUntilRewrite -= write(file, List.of(batch));
+        } catch (IOException e) {
+            bytesUntilRewrite = 0;
+            synchronized (this) {
+                unwritten.clear(); // one entry suffices to make the next call rewrite the file
+                unwritten.add(batch.getFirst());
+            }
+            throw e;
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
+    private void rewrite(Path target, Collection<Entry> all) throws IOException {
+        Path directory = target.toAbsolutePath().getParent();
+        Path temporary = Files.createTempFile(directory, "services", ".new"); // readable by the owner only
+        try {
+            long bytes = write(temporary, all.stream().map(List::of).toList());
+            Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            syncDirectory(Objects.requireNonNull(directory));
+            bytesUntilRewrite = Math.max(MIN_REWRITE_BYTES, bytes);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+    }
+
+    private static void syncDirectory(Path directory) throws IOException {
+        if (File.separatorChar == '\\') return; // Windows cannot open a directory
+        try (FileChannel channel = FileChannel.open(directory)) {
+            channel.force(true);
+        }
+    }
+
+    /** Appends lines and returns their size. Unlike a channel, a stream survives an interrupt of its thread. */
+    private static long write(Path target, List<List<Entry>> lines) throws IOException {
+        try (FileOutputStream stream = new FileOutputStream(target.toFile(), true)) {
+            OutputStream out = new BufferedOutputStream(stream);
+            long bytes = 0;
+            for (List<Entry> line : lines) {
+                byte[] json = Json.write(line);
+                out.write(json);
+                out.write('\n');
+                bytes += json.length + 1;
+            }
+            out.flush();
+            stream.getFD().sync();
+            return bytes;
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package dev.grapevine.agent.health;
+
+import java.io.IOException;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+
+/** The TLS settings of a check: {@code TLSSkipVerify} and {@code TLSServerName}. */
+final class Tls {
+    private Tls() {}
+
+    static SSLContext context(CheckSpec spec) throws IOException {
+        try {
+            return Boolean.TRUE.equals(spec.tlsSkipVerify()) ? InsecureTrustManager.context() : SSLContext.getDefault();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IOException("cannot load the trust store: " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns the name that the server's certificate must have. */
+    static String serverName(CheckSpec spec, Target target) {
+        return Fields.firstSet(spec.tlsServerName(), target.host());
+    }
+
+    /** Returns parameters that verify the server's name, and send it unless SNI cannot express it (RFC 6066). */
+    static SSLParameters parameters(String serverName) {
+        SSLParameters parameters = new SSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        if (serverName.matches("[a-zA-Z0-9.-]*[a-zA-Z][a-zA-Z0-9-]*"))
+            parameters.setServerNames(List.of(new SNIHostName(serverName)));
+        return parameters;
+    }
+}

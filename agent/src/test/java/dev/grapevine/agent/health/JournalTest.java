@@ -1,0 +1,112 @@
+package dev.grapevine.agent.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import dev.grapevine.Service.Health;
+import dev.grapevine.agent.health.Journal.Entry;
+import dev.grapevine.agent.http.Json;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class JournalTest {
+    @TempDir
+    Path directory;
+
+    private static Entry service(String name, int port) {
+        return Entry.ofService(name, Json.convertStrictly(Map.of("Name", name, "Port", port), Registration.class));
+    }
+
+    private static void write(Journal journal, Entry... entries) throws IOException {
+        journal.append(List.of(entries));
+        journal.sync();
+    }
+
+    private Path file() {
+        return directory.resolve("services.jsonl");
+    }
+
+    @Test
+    void aCrashAtAnyByteKeepsWholeBatchesOnly() throws IOException {
+        Journal journal = new Journal(directory);
+        write(journal, service("old", 1));
+        int acknowledged = (int) Files.size(file());
+        write(journal, Entry.ofService("old", null), service("new", 2));
+        byte[] bytes = Files.readAllBytes(file());
+        assertThat(new Journal(directory).entries()).containsOnlyKeys("service/new");
+        for (int length = acknowledged; length < bytes.length; length++) {
+            Files.write(file(), Arrays.copyOf(bytes, length));
+            assertThat(new Journal(directory).entries()).containsOnlyKeys("service/old");
+        }
+        write(new Journal(directory), service("later", 3));
+        assertThat(new Journal(directory).entries()).containsOnlyKeys("service/old", "service/later");
+    }
+
+    @Test
+    void aSmallChangeAppendsLittleAndTheFileStaysBounded() throws IOException {
+        Journal journal = new Journal(directory);
+        for (int i = 0; i < 1_000; i++) journal.append(List.of(service("s" + i, 1)));
+        journal.sync();
+        long size = Files.size(file());
+        write(journal, service("s0", 2));
+        assertThat(Files.size(file()) - size).isBetween(1L, 100L);
+
+        Entry[] toggles = new Entry[10_000];
+        Entry[] ports = {service("s0", 3), service("s0", 4)};
+        Arrays.setAll(toggles, i -> ports[i % 2]);
+        for (int i = 0; i < 6; i++) write(journal, toggles);
+        assertThat(Files.size(file())).isLessThan(2 << 20);
+        assertThat(new Journal(directory).entries()).isEqualTo(journal.entries());
+    }
+
+    @Test
+    void aFailedWriteIsReportedAndMadeUpFor() throws IOException {
+        Path data = Files.createDirectory(directory.resolve("data"));
+        Journal journal = new Journal(data);
+        Files.delete(data);
+        assertThatIOException().isThrownBy(() -> write(journal, service("a", 1), service("b", 1)));
+        assertThatIOException().isThrownBy(journal::sync);
+        Files.createDirectory(data);
+        journal.sync();
+        assertThat(new Journal(data).entries()).containsOnlyKeys("service/a", "service/b");
+    }
+
+    @Test
+    void aCorruptLineCostsOnlyItself() throws IOException {
+        write(new Journal(directory), service("a", 1));
+        Files.writeString(file(), "[{\"ke\n" + Files.readString(file()));
+        assertThat(new Journal(directory).entries()).containsOnlyKeys("service/a");
+        assertThat(directory.resolve("services.damaged")).exists();
+    }
+
+    @Test
+    void convertsTheFileOfEarlierReleases() throws IOException {
+        try (InputStream in = JournalTest.class.getResourceAsStream("services.json")) {
+            Files.copy(in, directory.resolve("services.json"));
+        }
+        Map<String, Entry> entries = new Journal(directory).entries();
+        assertThat(entries)
+                .containsOnlyKeys("service/web-1", "check/service:web-1", "check/_service_maintenance:web-1");
+        assertThat(entries.get("check/service:web-1").status().health()).isEqualTo(Health.WARNING);
+        assertThat(new Journal(directory).entries()).isEqualTo(entries);
+    }
+
+    @Test
+    void theFormatIsStable() throws IOException {
+        String text = """
+                [{"key":"service/web","service":{"name":"web","port":80}}]
+                [{"key":"check/c","check":{"id":"c","name":"C","serviceId":"web","type":"TTL","spec":{"ttl":"1h"}},\
+                "status":{"type":"TTL","health":"WARNING","output":"slow","expiresMillis":5}}]
+                """;
+        Files.writeString(file(), text);
+        write(new Journal(directory), service("db", 1));
+        assertThat(Files.readString(file())).startsWith(text);
+    }
+}
