@@ -360,6 +360,34 @@ final class RingInvariants {
     }
 
     /**
+     * Returns the participants that were cut off when another restarted under its name, since the ring last had owners in
+     * a healthy cluster. The others may have recovered the ring without them.
+     */
+    private static Set<String> cutOffAtRecovery(History history, double at) {
+        double since = healthyMoments(history).stream()
+                .mapToDouble(Event::at)
+                .filter(moment -> moment < at
+                        && byKey(history, LEASED).stream()
+                                .anyMatch(tenures -> isOwned(tenures, moment - 1e-6, owner -> true)))
+                .max()
+                .orElse(0);
+        Set<String> names = new HashSet<>();
+        for (Event<Cluster.DeclaredFailed> event : history.events(Cluster.DeclaredFailed.class)) {
+            Instance declarer = event.instance();
+            boolean hasRestarted = declarer.opensRings
+                    && declarer.startedAt > since
+                    && history.instances().stream()
+                            .anyMatch(earlier ->
+                                    earlier.name.equals(declarer.name) && earlier.endedAt <= declarer.startedAt);
+            if (!hasRestarted || event.at() > at) continue;
+            for (Instance other : history.instances())
+                if (other.opensRings && other.name.equals(event.fact().member()) && other.endedAt > event.at())
+                    names.add(other.name);
+        }
+        return names;
+    }
+
+    /**
      * Returns whether enough participants have ended for good, without a restart under their names, to stop a ring. Until
      * the ring has had an owner, it may have started without a participant, whose restart then replaces no voter.
      */
@@ -372,6 +400,7 @@ final class RingInvariants {
             else if (firstOwnedAt <= at) lost.remove(instance.name);
         }
         lost.addAll(cutOffAtStart(history));
+        lost.addAll(cutOffAtRecovery(history, at));
         return lost.size() > tolerated(history);
     }
 
