@@ -8,7 +8,6 @@ import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.dns.DnsResolver;
 import dev.grapevine.agent.dns.DnsServer;
 import dev.grapevine.agent.health.LocalServices;
-import dev.grapevine.agent.health.Registration;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.HttpException;
@@ -83,7 +82,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         // Checked before the node starts, so that an agent that will exit does not join.
         Duration maxStale = settings.getDuration("max-stale");
         settings.getDuration("checks.min-deregister-after");
-        validatedServices(settings, settings.getBoolean("checks.scripts"));
+        Definitions.load(settings, settings.getBoolean("checks.scripts"));
         LocalKeyring keys = new LocalKeyring(settings.keys(), settings.dataDirectory());
         Agent agent = new Agent(NodeFactory.start(settings, keys), keys, settings, loader);
         try {
@@ -121,8 +120,11 @@ public final class Agent implements AutoCloseable, AgentControl {
         Path directory = settings.dataDirectory();
         if (directory != null) Files.createDirectories(directory);
         Catalog catalog = new Catalog(
-                node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"), maxStale,
- new BlockingQueryIndex(directory == null ? null : directory.resolve("index")));
+                node,
+                settings.getString("datacenter"),
+                settings.getBoolean("keep-health-when-isolated"),
+                maxStale,
+                new BlockingQueryIndex(directory == null ? null : directory.resolve("index")));
         LocalServices local = new LocalServices(
                 catalog,
                 settings.getBoolean("checks.scripts"),
@@ -134,7 +136,8 @@ public final class Agent implements AutoCloseable, AgentControl {
         if (httpAddress != null) {
             Set<String> names = new HashSet<>(AuthFilter.localHostNames());
             names.addAll(settings.getList("http.names"));
-            List<Route> routes = new Routes(catalog, local, this, token != null, settings.getBoolean("http.prefer-zone")).table();
+            List<Route> routes =
+                    new Routes(catalog, local, this, token != null, settings.getBoolean("http.prefer-zone")).table();
             SSLContext tls = tls(settings);
             String readToken = settings.getString("http.read-token");
             AuthFilter auth = new AuthFilter(token, readToken.isEmpty() ? null : readToken, names);
@@ -202,19 +205,10 @@ public final class Agent implements AutoCloseable, AgentControl {
 
     private synchronized void apply(Settings settings) {
         LocalServices local = Objects.requireNonNull(services);
-        List<Registration> configured = validatedServices(settings, local.allowsScripts());
+        Definitions configured = Definitions.load(settings, local.allowsScripts());
         node.setTags(settings.tags()); // the last step that can reject its input
-        local.configure(configured, List.of());
-    }
-
-    private static List<Registration> validatedServices(Settings settings, boolean allowScripts) {
-        try {
-            List<Registration> configured = settings.services();
-            LocalServices.validate(configured, List.of(), allowScripts);
-            return configured;
-        } catch (HttpException e) {
-            throw new IllegalArgumentException("services: " + e.getMessage(), e);
-        }
+        local.configure(configured.services(), configured.checks());
+        configured.warnings().forEach(LOG::warn);
     }
 
     /** The addresses that an agent listens on; the output of {@code --json}. */

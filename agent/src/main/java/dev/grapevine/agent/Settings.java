@@ -73,6 +73,7 @@ public final class Settings {
             max-stale = 15s      # how long state may lag before reads without ?stale, and DNS, fail
             checks.scripts = false       # let health checks run programs
             checks.min-deregister-after = 1m # a shorter DeregisterCriticalServiceAfter is raised to this
+            config-dir = []              # directories with Consul's JSON files of services and checks
             services = []                # services of this host, with Consul's names for their fields
             """;
 
@@ -152,7 +153,8 @@ public final class Settings {
                     + name.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
             String value = environment.get(variable);
             if (value == null || name.equals("tags") || name.equals("services")) continue;
-            Object parsed = name.equals("join") || name.equals("http.names") ? List.of(value.split(",")) : value;
+            Object parsed =
+                    Set.of("join", "http.names", "config-dir").contains(name) ? List.of(value.split(",")) : value;
             config = config.withValue(name, ConfigValueFactory.fromAnyRef(parsed, "variable " + variable));
         }
         return config;
@@ -275,6 +277,7 @@ public final class Settings {
             if (!name.startsWith("tags.")
                     && !name.startsWith("log.")
                     && !name.equals("services")
+                    && !name.equals("config-dir")
                     && !entry.getValue().unwrapped().equals(previous.config.getAnyRef(name))) changed.add(name);
         }
         return changed;

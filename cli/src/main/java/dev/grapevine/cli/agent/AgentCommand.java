@@ -126,6 +126,12 @@ public final class AgentCommand implements Callable<Integer> {
             description = "How the log on stderr is written (default: text).")
     private @Nullable String logFormat;
 
+    @Option(
+            names = "--config-dir",
+            paramLabel = "DIR",
+            description = "A directory with Consul's JSON files of services and checks. Repeatable.")
+    private @Nullable List<String> configDirectories;
+
     @Option(names = "--print-config", description = "Print every setting with its value and source, and exit.")
     private boolean printConfig;
 
@@ -164,6 +170,7 @@ public final class AgentCommand implements Callable<Integer> {
         if (profile != null) overrides.put("profile", profile);
         if (logLevel != null) overrides.put("log.level", logLevel);
         if (logFormat != null) overrides.put("log.format", logFormat);
+        if (configDirectories != null) overrides.put("config-dir", configDirectories);
         if (keyFile != null)
             overrides.put(
                     "key",
