@@ -63,6 +63,7 @@
     <fastcsv.version>4.4.0</fastcsv.version>
     <spark.version>4.3.0</spark.version>
     <uplot.version>1.6.30</uplot.version>
+    <preact.version>10.26.4</preact.version>
     <progressbar.version>0.10.2</progressbar.version>
     <archunit.version>1.4.2</archunit.version>
     <dnsjava.version>3.7.1</dnsjava.version>
@@ -136,6 +137,7 @@
       <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
       <dependency><groupId>org.apache.spark</groupId><artifactId>spark-core_2.13</artifactId><version>${spark.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>${uplot.version}</version></dependency>
+      <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version></dependency>
       <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>

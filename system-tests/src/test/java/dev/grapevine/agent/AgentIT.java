@@ -859,12 +859,15 @@ class AgentIT {
                     .as("a color from the shared theme")
                     .isNotEqualTo("");
 
+            page.click("nav a:text-is('Network')");
             page.fill("#message input", "hello");
             page.click("#message button");
             browser.awaitText("#delivery", "2 of 2 members");
-            assertThat(browser.sections()).contains("services-part", "map-part", "traffic-part", "message-part");
+            browser.awaitText("#map-part", "From a");
+            assertThat(browser.sections()).contains("map-part", "traffic-part", "message-part");
+            page.goBack();
 
-            page.focus("#members button:text-is('b')");
+            page.focus("#members a:text-is('b')");
             b.node().kill();
             browser.awaitText("#members", "failed");
             assertThat(page.locator(":focus").innerText())

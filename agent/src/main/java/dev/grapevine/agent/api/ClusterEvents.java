@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.ClusterEvent;
@@ -10,9 +11,12 @@ import dev.grapevine.membership.MembershipEvent.Rejoined;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Feeds {@code /v1/events}, the stream of all membership, service and user events. */
 final class ClusterEvents {
+    private record CatalogEvent(@JsonUnwrapped ClusterEvent event, @Nullable String service, @Nullable String host) {}
+
     private final EventStream stream = new EventStream();
 
     ClusterEvents(Catalog catalog) {
@@ -23,7 +27,7 @@ final class ClusterEvents {
             if (event instanceof Rejoined rejoined)
                 emit("state", "rejoined", node.name(), rejoined.from() + " responds again");
         });
-        node.services().listen(service -> emit("service", "changed", service, "its instances or their health changed"));
+        CatalogWatcher.start(catalog, this::onCatalogChanged);
     }
 
     EventStream stream() {
@@ -38,6 +42,12 @@ final class ClusterEvents {
 
     private void emit(String type, String kind, String subject, String message) {
         stream.publish(type, new ClusterEvent(ClusterEvent.now(), kind, subject, message, List.of()));
+    }
+
+    private void onCatalogChanged(CatalogChange change) {
+        ClusterEvent event =
+                new ClusterEvent(ClusterEvent.now(), change.kind(), change.subject(), change.message(), change.evidence());
+        stream.publish("service", new CatalogEvent(event, change.service(), change.host()));
     }
 
     private void onMemberChanged(MemberChanged change) {

@@ -24,6 +24,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -90,13 +91,14 @@ final class GrapevineEndpoints {
         boolean isIsolated = health.has(NodeHealth.Kind.ISOLATED) || health.has(NodeHealth.Kind.NOT_JOINED);
         String isolatedSince =
                 isIsolated ? Instant.now().minus(health.staleness()).toString() : null;
+        Optional<String> lag = health.reason(NodeHealth.Kind.STATE_LAGGING).map(NodeHealth.Reason::message);
         return Response.json(new ServerStatus(
                 "Grapevine",
                 node.name(),
                 health.reasons().stream().map(NodeHealth.Reason::message).toList(),
                 catalog.isReady(),
                 isolatedSince,
-                catalog.error().orElse(null)));
+                catalog.error().or(() -> isIsolated ? Optional.empty() : lag).orElse(null)));
     }
 
     Response views(Request request) {

@@ -33,6 +33,7 @@ public final class Routes {
     private final EventEndpoints events;
     private final MetricsEndpoint metrics;
     private final GrapevineEndpoints grapevine;
+    private final DashboardEndpoints dashboard;
 
     /**
      * Creates the endpoints, which subscribe to the node.
@@ -54,6 +55,7 @@ public final class Routes {
         this.events = new EventEndpoints(catalog, stream);
         this.metrics = new MetricsEndpoint(catalog.node());
         this.grapevine = new GrapevineEndpoints(catalog);
+        this.dashboard = new DashboardEndpoints(catalog);
     }
 
     /** Returns all routes, in the order in which they are matched. */
@@ -107,6 +109,9 @@ public final class Routes {
                 consul(READ, "/v1/event/list", events::list),
                 route(READ, "/v1/members", grapevine::members),
                 route(READ, "/v1/services", grapevine::services),
+                route(READ, "/v1/summary", dashboard::summary),
+                route(READ, "/v1/instances", dashboard::instances),
+                route(READ, "/v1/hosts/<name>", dashboard::host),
                 route(READ, "/v1/state", grapevine::state),
                 route(READ, "/v1/views", grapevine::views),
                 route(READ, "/v1/why/<member>", grapevine::why),

@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -15,19 +18,32 @@ public final class Dashboard {
     private static final String DIRECTORY = "/dev/grapevine/agent/http/";
     private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
     private static final String PAGE = DIRECTORY + "index.html";
+    private static final String PREACT = "/META-INF/resources/webjars/preact/10.26.4/";
+
+    /** The ES modules, which import each other as {@code ./NAME.js}. */
+    private static final List<String> MODULES = List.of(
+            "page", "api", "router", "widgets", "overview", "services", "instances", "members", "member", "keys", "events",
+            "network", "tracing", "traffic");
 
     /** The class path resource behind each URL path. */
-    private static final Map<String, String> RESOURCES = Map.of(
-            "/", PAGE,
-            "/ui", PAGE, // where Consul has its UI
-            "/v1/openapi.json", DIRECTORY + "openapi.json",
-            "/ui/theme.css", DIRECTORY + "theme.css",
-            "/ui/page.css", DIRECTORY + "page.css",
-            "/ui/page.js", DIRECTORY + "page.js",
-            "/ui/uplot.css", UPLOT + "uPlot.min.css",
-            "/ui/uplot.js", UPLOT + "uPlot.iife.min.js");
+    private static final Map<String, String> RESOURCES = resources();
 
     private Dashboard() {}
+
+    private static Map<String, String> resources() {
+        Map<String, String> resources = new HashMap<>(Map.of(
+                "/", PAGE,
+                "/ui", PAGE, // where Consul has its UI
+                "/v1/openapi.json", DIRECTORY + "openapi.json",
+                "/ui/theme.css", DIRECTORY + "theme.css",
+                "/ui/page.css", DIRECTORY + "page.css",
+                "/ui/preact.js", PREACT + "dist/preact.umd.js",
+                "/ui/preact-hooks.js", PREACT + "hooks/dist/hooks.umd.js",
+                "/ui/uplot.css", UPLOT + "uPlot.min.css",
+                "/ui/uplot.js", UPLOT + "uPlot.iife.min.js"));
+        for (String module : MODULES) resources.put("/ui/" + module + ".js", DIRECTORY + module + ".js");
+        return Map.copyOf(resources);
+    }
 
     /** Returns the routes of the static files. */
     public static List<Route> routes() {
@@ -61,7 +77,17 @@ public final class Dashboard {
         // Names and tags are untrusted and must not close the script element.
         String data = Json.writeString(responses).replace("<", "\\u003c");
         return page.replace(
-                "</main>", "</main>\n<script id=\"embedded\" type=\"application/json\">" + data + "</script>");
+                "</noscript>", "</noscript>\n<script id=\"embedded\" type=\"application/json\">" + data + "</script>\n" + importMap());
+    }
+
+    /** Returns an import map that contains the modules themselves. */
+    private static String importMap() {
+        Map<String, String> imports = new TreeMap<>();
+        for (String module : MODULES) {
+            byte[] source = text("ui/" + module + ".js").getBytes(StandardCharsets.UTF_8);
+            imports.put(module + ".js", "data:text/javascript;base64," + Base64.getEncoder().encodeToString(source));
+        }
+        return "<script type=\"importmap\">" + Json.writeString(Map.of("imports", imports)) + "</script>";
     }
 
     private static String read(String resource) {
@@ -73,7 +99,8 @@ public final class Dashboard {
         }
     }
 
+    /** Returns a file for embedding. A data URL cannot resolve relative imports, so they become names in the import map. */
     private static String text(String path) {
-        return read(Objects.requireNonNull(RESOURCES.get("/" + path)));
+        return read(Objects.requireNonNull(RESOURCES.get("/" + path))).replace(" from './", " from '");
     }
 }

@@ -16,7 +16,7 @@ public final class EventStream implements Handler {
     private static final int MAX_SUBSCRIBERS = 100;
     private static final int MAX_BACKLOG = 1_000; // per subscriber; a slower one is disconnected
 
-    private record Entry(long id, String type, ClusterEvent event) {
+    private record Entry(long id, String type, Record event) {
         String text() {
             return "id: " + id + "\nevent: " + type + "\ndata: " + Json.writeString(event) + "\n\n";
         }
@@ -30,8 +30,9 @@ public final class EventStream implements Handler {
      * Sends an event to all subscribers.
      *
      * @param type the SSE event type: {@code member}, {@code service}, {@code state} or {@code event}
+     * @param event a {@link ClusterEvent}, or a record that adds fields to one
      */
-    public synchronized void publish(String type, ClusterEvent event) {
+    public synchronized void publish(String type, Record event) {
         Entry entry = new Entry(++lastId, type, event);
         recent.add(entry);
         if (recent.size() > MAX_RECENT) recent.remove();

@@ -61,7 +61,7 @@ class InspectorDashboardIT {
             browser.page().navigate(report.toUri().toString());
             browser.awaitText("#summary", "2 alive");
             browser.awaitText("#events", victim + " failed");
-            browser.page().locator("#members button").first().click();
+            browser.page().locator("#members a").first().click();
             browser.awaitText("#why", "lists it as failed");
 
             String hostile = "</script><b>?%/x";
@@ -77,7 +77,7 @@ class InspectorDashboardIT {
             assertThat(browser.page().locator("#map .dot").count()).isEqualTo(999);
             browser.page().locator("#members-rest button").first().click();
             browser.awaitText("#members", "m999");
-            browser.page().locator("#members button").first().click();
+            browser.page().locator("#members a").first().click();
             browser.awaitText("#why", hostile);
             browser.awaitText("#why", "failed in the view of m1");
         }

@@ -1,0 +1,28 @@
+// One member or external host: the evidence for its status, its node checks and its instances.
+import { useResource } from './api.js';
+import { Instances, checkRows, facts, maintenance } from './instances.js';
+import { tagsOf } from './members.js';
+import { elements, h, hint, labels, millis, pairs, panel, progress, status } from './widgets.js';
+
+const { div, li, ol, p, ul } = elements;
+
+export function Member({ name, members, search, isAgent }) {
+  const resource = useResource(isAgent && 'hosts/' + encodeURIComponent(name));
+  const host = resource.data;
+  const member = members.data?.find(other => other.name === (host?.name ?? name));
+  const why = useResource(member && 'why/' + encodeURIComponent(member.name));
+  if (!member && !host)
+    return panel('member', name, progress(members) || isAgent && progress(resource) || hint('No member or external host has this name.'));
+  return div({ class: 'stack' },
+    panel('member', (member ? 'Member ' : 'External host ') + name,
+      p({ class: 'counts' }, member && status(member.status), host && host.health !== 'passing' && host.failure === null && status(host.health)),
+      !member && hint('It has no agent, so only its checks tell whether it is up.'),
+      facts({ address: member?.address ?? host.addresses.join(', '), RTT: millis(member?.rttMillis),
+        [member ? 'tags' : 'metadata']: labels(member ? tagsOf(member) : pairs(host.metadata)) })),
+    member && panel('why', 'Why it is ' + member.status, progress(why), ol({ id: 'why' }, why.data?.evidence.map(line => li(line)))),
+    host && panel('checks', 'Node checks',
+      progress(resource),
+      ul({ id: 'checks', class: host.failure === null && !resource.error ? 'rows' : 'rows stale' }, maintenance('This host', host.maintenance), checkRows(host.checks)),
+      !host.checks.length && hint('It has no node checks.')),
+    host && panel('instances', 'Instances', h(Instances, { host: name, search })));
+}

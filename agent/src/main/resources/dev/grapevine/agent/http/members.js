@@ -1,0 +1,38 @@
+// The list of members and external hosts, unhealthy ones first.
+import { href } from './router.js';
+import { elements, grid, hint, matches, memberLink, millis, panel, progress, severity, someLabels, status, usePaging } from './widgets.js';
+
+const { useMemo } = preactHooks;
+const { td, tr } = elements;
+
+export const tagsOf = member => Object.entries(member.tags).filter(([, value]) => value).map(tag => tag.join('='));
+
+/** Adds the external hosts, and to each member the health of its node checks if they are not passing. */
+function merge(members = [], hosts = []) {
+  const health = new Map(hosts.filter(host => host.health !== 'passing').map(host => [host.name, host.health]));
+  const external = hosts.filter(host => host.external).map(({ name, address }) => ({ name, address, status: 'external', tags: {} }));
+  const rank = member => Math.max(severity(member.status), severity(member.health || 'passing'));
+  return [...members, ...external]
+    .map(member => ({ ...member, details: [...member.services ?? [], ...tagsOf(member)],
+      health: member.status !== 'failed' && health.get(member.name) || '' }))
+    .sort((x, y) => rank(y) - rank(x));
+}
+
+export function Members({ members, summary, search, isAgent, isBrief, first = 100 }) {
+  // A crawl of Bitcoin may find 100,000 members.
+  const [limit, more] = usePaging('members', first, 1000);
+  const all = useMemo(() => merge(members.data, summary.data?.hosts), [members.data, summary.data]);
+  const found = all.filter(member => matches(search, member.name, member.address, member.status, member.health, ...member.details));
+  const hasAddress = all.some(member => member.address !== member.name);
+  const hasRtt = !isBrief && all.some(member => millis(member.rttMillis));
+  return panel('members', 'Members',
+    members.data ? !found.length && hint('No member matches the search.') : progress(members),
+    grid('members', ['name', 'status', hasAddress && 'address', hasRtt && ['RTT', 'number'], [isAgent ? 'services, tags' : 'tags', 'rest']],
+      found.slice(0, limit).map(member => tr({ key: member.name },
+        td({ class: 'name' }, memberLink(member.name)),
+        td(status(member.status), member.health && [' ', status(member.health)]),
+        hasAddress && td({ class: 'short' }, member.address),
+        hasRtt && td({ class: 'number' }, millis(member.rttMillis)),
+        td({ class: 'rest' }, someLabels(member.details, href('members', member.name), isBrief ? 3 : 8))))),
+    more(found.length));
+}

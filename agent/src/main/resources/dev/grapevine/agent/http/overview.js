@@ -1,0 +1,48 @@
+// The overview: what needs attention, and then the start of each list.
+import { Events } from './events.js';
+import { useInstances } from './instances.js';
+import { Members } from './members.js';
+import { MembershipViews, RttMap } from './network.js';
+import { href } from './router.js';
+import { Services } from './services.js';
+import { count, elements, h, hint, matches, memberLink, panel, progress, severity, status, usePaging } from './widgets.js';
+
+const { a, div, li, p, span, ul } = elements;
+
+/** Lists causes, not effects: a failed host is one line, however many instances it has. */
+function Problems({ members, summary, search, isStale }) {
+  const [limit, more] = usePaging('problems', 10);
+  const failing = useInstances({ failing: '', search, limit });
+  const hosts = [
+    ...(summary.data?.hosts ?? []).filter(host => host.health !== 'passing'),
+    ...(members.data ?? []).filter(member => member.status === 'suspect')
+      .map(({ name }) => ({ name, health: 'suspect', reason: 'it did not respond to a probe' })),
+  ].filter(host => matches(search, host.name, host.health, host.reason));
+  const problems = [
+    ...hosts.map(host => ({ key: JSON.stringify([host.name, host.health]), health: host.health, link: memberLink(host.name),
+      reason: host.reason + (host.instances ? ' (affects ' + count(host.instances, 'instance') + ')' : '') })),
+    ...(failing.data?.instances ?? []).map(({ service, id, host, health, reason }) => ({ key: JSON.stringify([host.name, service, id]), health, reason,
+      link: a({ href: href('services', service, failing.data.matching > limit ? host.name : '') },
+        service + (id === service ? '' : ' (' + id + ')') + ' on ' + host.name) })),
+  ].sort((x, y) => severity(y.health) - severity(x.health));
+  const isEmpty = !problems.length && summary.data && failing.data && members.data && !failing.error;
+  return panel('problems', 'Needs attention',
+    progress(failing),
+    isEmpty && (search ? hint('No problem matches the search.')
+      : isStale ? hint('Unknown: this page is not up to date.')
+      : p(status('passing', 'No member has failed, and all checks are passing.'))),
+    ul({ id: 'problems', class: 'rows' }, problems.slice(0, limit).map(({ key, health, link, reason }) =>
+      li({ key }, status(health), span(link, ': ', reason)))),
+    more(hosts.length + (failing.data?.matching ?? 0)));
+}
+
+export function Overview(props) {
+  const { isAgent, warnings } = props;
+  return div({ class: isAgent ? 'columns' : 'columns inspector' },
+    warnings.length > 0 && panel('warnings', 'Warnings', ul({ id: 'warnings' }, [...new Set(warnings)].map(warning => li(warning)))),
+    isAgent && h(Problems, props),
+    isAgent && h(Services, { ...props, first: 10 }),
+    h(Members, { ...props, first: isAgent ? 10 : 25, isBrief: isAgent }),
+    h(Events, { ...props, first: 10 }),
+    !isAgent && [h(MembershipViews, props), h(RttMap, props)]);
+}

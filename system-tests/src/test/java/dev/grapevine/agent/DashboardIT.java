@@ -1,0 +1,104 @@
+package dev.grapevine.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Page;
+import dev.grapevine.Service;
+import dev.grapevine.Service.Check;
+import dev.grapevine.Service.Health;
+import dev.grapevine.system.Chromium;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The dashboard's views, in a real browser. */
+@Timeout(180)
+class DashboardIT {
+    @RegisterExtension
+    final TestAgents agents = new TestAgents();
+
+    @Test
+    void oneClickSaysWhyAnInstanceIsRed() throws Exception {
+        Agent a = agents.startReady("a", Map.of());
+        Agent b = agents.startReady("b", Map.of());
+        agents.startReady("c", Map.of());
+        agents.put(
+                b,
+                "/v1/agent/service/register",
+                "{'Name': 'web', 'Port': 80, 'Tags': ['v2'], 'Meta': {'team': 'shop'},"
+                        + " 'Check': {'TTL': '1h', 'Status': 'passing'}}");
+        try (Chromium browser = new Chromium()) {
+            Page page = browser.page();
+            page.navigate(a.httpAddress() + "/ui");
+            browser.awaitText("#services", "1 of 1");
+            browser.awaitText("#events", "web on b: registered");
+            browser.awaitText("#problems-part", "all checks are passing");
+
+            agents.put(b, "/v1/agent/check/update/service:web", "{'Status': 'critical', 'Output': 'HTTP 503\\n<b>busy'}");
+            browser.awaitText("#events", "web on b: passing to critical, HTTP 503");
+            page.press("#problems a", "Enter");
+            browser.awaitText("#instances", "<b>busy");
+            assertThat(page.url()).endsWith("#/services/web");
+            page.reload();
+            browser.awaitText("#instances", "team=shop");
+
+            agents.put(b, "/v1/agent/service/maintenance/web?enable=true&reason=new+disk", "");
+            browser.awaitText("#instances", "new disk");
+
+            b.node().kill();
+            browser.awaitText("#instances", "Its host b has failed");
+            page.locator("#instances a:text-is('b')").first().click();
+            browser.awaitText("#why-part", "Why it is failed");
+            browser.awaitText("#why", "suspect");
+            page.goBack();
+            page.goBack();
+            browser.awaitText("#problems", "b: the member has failed (affects 1 instance)");
+            browser.awaitText("#events", "web on b: maintenance began, new disk");
+
+            a.close();
+            browser.awaitText("#error", "No updates");
+            assertThat(page.locator(".alive").count())
+                    .as("nothing is shown as alive now")
+                    .isPositive()
+                    .isEqualTo(page.locator(".stale .alive").count());
+        }
+    }
+
+    @Test
+    void aReaderBrowsesKeysAndPagesThroughInstances() throws Exception {
+        Agent a = agents.start("a", Map.of("http.token", "secret"));
+        String name = "db/ü 100%?#";
+        for (int i = 0; i < 120; i++) {
+            Check check = new Check("c" + i, "ping", i == 99 ? Health.CRITICAL : Health.PASSING, "output " + i);
+            a.node().services().register(Service.named(name).id("i" + i).with(check));
+        }
+        for (String key : new String[] {"config/web/a%20b%3F", "config/db", "other"})
+            assertThat(agents.send(a, "PUT", "/v1/kv/" + key, "größe <b>", "X-Consul-Token", "secret")
+                            .statusCode())
+                    .isEqualTo(200);
+        try (Chromium browser = new Chromium()) {
+            Page page = browser.page();
+            page.navigate(a.httpAddress().toString().replace("//", "//anyone:secret@") + "/");
+            browser.awaitText("#events", "instances of " + name + " on a: ");
+            page.click("#services a");
+            browser.awaitText("#instances-rest", "50 of 120 shown");
+            browser.awaitText(".instance:first-child", "output 99");
+            page.click("#instances-rest button");
+            browser.awaitText("#instances", "i98 on a");
+            page.fill("#search", "i117");
+            browser.awaitText(".instance:only-child", "output 117");
+            page.reload();
+            browser.awaitText(".instance:only-child", "output 117");
+
+            page.click("nav a:text-is('Keys')");
+            page.click("#keys a:text-is('config/')");
+            page.click("#keys a:text-is('web/')");
+            page.click("#keys a:text-is('a b?')");
+            browser.awaitText("#value", "größe <b>");
+            page.click(".crumbs a:text-is('config/')");
+            browser.awaitText("#keys", "db");
+            assertThat(page.locator("#keys a").allInnerTexts()).containsExactly("db", "web/");
+        }
+    }
+}
