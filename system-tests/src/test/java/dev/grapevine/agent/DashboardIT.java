@@ -3,10 +3,8 @@ package dev.grapevine.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Page;
-import dev.grapevine.Service;
-import dev.grapevine.Service.Check;
-import dev.grapevine.Service.Health;
 import dev.grapevine.system.Chromium;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,7 +33,8 @@ class DashboardIT {
             browser.awaitText("#events", "web on b: registered");
             browser.awaitText("#problems-part", "all checks are passing");
 
-            agents.put(b, "/v1/agent/check/update/service:web", "{'Status': 'critical', 'Output': 'HTTP 503\\n<b>busy'}");
+            agents.put(
+                    b, "/v1/agent/check/update/service:web", "{'Status': 'critical', 'Output': 'HTTP 503\\n<b>busy'}");
             browser.awaitText("#events", "web on b: passing to critical, HTTP 503");
             page.press("#problems a", "Enter");
             browser.awaitText("#instances", "<b>busy");
@@ -49,7 +48,7 @@ class DashboardIT {
             b.node().kill();
             browser.awaitText("#instances", "Its host b has failed");
             page.locator("#instances a:text-is('b')").first().click();
-            browser.awaitText("#why-part", "Why it is failed");
+            browser.awaitText("#member-part", "failed");
             browser.awaitText("#why", "suspect");
             page.goBack();
             page.goBack();
@@ -67,29 +66,26 @@ class DashboardIT {
 
     @Test
     void aReaderBrowsesKeysAndPagesThroughInstances() throws Exception {
-        Agent a = agents.start("a", Map.of("http.token", "secret"));
+        Agent a = agents.start("a", Map.of("http.token", "secret", "http.read-token", "reader"));
         String name = "db/ü 100%?#";
-        for (int i = 0; i < 120; i++) {
-            Check check = new Check("c" + i, "ping", i == 99 ? Health.CRITICAL : Health.PASSING, "output " + i);
-            a.node().services().register(Service.named(name).id("i" + i).with(check));
-        }
-        for (String key : new String[] {"config/web/a%20b%3F", "config/db", "other"})
-            assertThat(agents.send(a, "PUT", "/v1/kv/" + key, "größe <b>", "X-Consul-Token", "secret")
-                            .statusCode())
-                    .isEqualTo(200);
+        for (int i = 0; i < 60; i++)
+            putWithToken(a, "/v1/agent/service/register", """
+                    {"Name": "%s", "ID": "i%d", "Check": {"TTL": "1h", "Status": "%s", "Notes": "note %2$d"}}""".formatted(name, i, i == 42 ? "critical" : "passing"));
+        for (String key : List.of("config/web/a%20b%3F", "config/db", "other"))
+            putWithToken(a, "/v1/kv/" + key, "größe <b>");
         try (Chromium browser = new Chromium()) {
             Page page = browser.page();
-            page.navigate(a.httpAddress().toString().replace("//", "//anyone:secret@") + "/");
-            browser.awaitText("#events", "instances of " + name + " on a: ");
+            page.navigate(a.httpAddress().toString().replace("//", "//anyone:reader@") + "/");
+            browser.awaitText("#events", name);
             page.click("#services a");
-            browser.awaitText("#instances-rest", "50 of 120 shown");
-            browser.awaitText(".instance:first-child", "output 99");
+            browser.awaitText("#instances-rest", "50 of 60 shown");
+            browser.awaitText(".instance:first-child", "note 42");
             page.click("#instances-rest button");
-            browser.awaitText("#instances", "i98 on a");
-            page.fill("#search", "i117");
-            browser.awaitText(".instance:only-child", "output 117");
+            browser.awaitText("#instances", "i9 on a");
+            page.fill("#search", "i57");
+            browser.awaitText(".instance:only-child", "note 57");
             page.reload();
-            browser.awaitText(".instance:only-child", "output 117");
+            browser.awaitText(".instance:only-child", "note 57");
 
             page.click("nav a:text-is('Keys')");
             page.click("#keys a:text-is('config/')");
@@ -99,6 +95,18 @@ class DashboardIT {
             page.click(".crumbs a:text-is('config/')");
             browser.awaitText("#keys", "db");
             assertThat(page.locator("#keys a").allInnerTexts()).containsExactly("db", "web/");
+
+            page.click("nav a:text-is('Network')");
+            browser.awaitText("#views-hint", "sees every member as alive");
+            page.fill("#message input", "hello");
+            page.press("#message input", "Enter");
+            browser.awaitText("#delivery", "token");
         }
+    }
+
+    private void putWithToken(Agent agent, String path, String body) throws Exception {
+        assertThat(agents.send(agent, "PUT", path, body, "X-Consul-Token", "secret")
+                        .statusCode())
+                .isEqualTo(200);
     }
 }

@@ -95,7 +95,8 @@ record CatalogChange(
         for (Check check : after) {
             Check old = remaining.remove(check.id());
             if (old != null && old.health() == check.health()) continue;
-            parts.add("check '" + check.name() + "' " + (old == null ? "added, " : Diagnosis.name(old.health()) + " to ")
+            parts.add("check '" + check.name() + "' "
+                    + (old == null ? "added, " : Diagnosis.name(old.health()) + " to ")
                     + Diagnosis.name(check.health())
                     + (check.health() == Health.PASSING || check.output().isBlank() ? "" : ", " + Diagnosis.of(check)));
         }
@@ -131,9 +132,7 @@ record CatalogChange(
 
     /** Adds a summary of each large group to {@code summaries}, and returns the other changes. */
     private static List<CatalogChange> summarize(
-            List<CatalogChange> changes,
-            Function<CatalogChange, @Nullable String> key,
-            List<CatalogChange> summaries) {
+            List<CatalogChange> changes, Function<CatalogChange, @Nullable String> key, List<CatalogChange> summaries) {
         Map<String, List<CatalogChange>> groups = new LinkedHashMap<>();
         List<CatalogChange> rest = new ArrayList<>();
         for (CatalogChange change : changes) {

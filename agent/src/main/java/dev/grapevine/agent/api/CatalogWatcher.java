@@ -90,6 +90,7 @@ final class CatalogWatcher {
         Map<InstanceKey, Instance> before = previous == null ? new HashMap<>() : previous;
         now.forEach((id, instance) ->
                 CatalogChange.ofInstance(before.remove(id), instance).ifPresent(changes::add));
-        for (Instance gone : before.values()) CatalogChange.ofInstance(gone, null).ifPresent(changes::add);
+        for (Instance gone : before.values())
+            CatalogChange.ofInstance(gone, null).ifPresent(changes::add);
     }
 }

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Feeds {@code /v1/events}, the stream of all membership, service and user events. */
 final class ClusterEvents {
-    private record CatalogEvent(@JsonUnwrapped ClusterEvent event, @Nullable String service, @Nullable String host) {}
+    private record CatalogEvent(
+            @JsonUnwrapped ClusterEvent event,
+            @Nullable String service,
+            @Nullable String host) {}
 
     private final EventStream stream = new EventStream();
 
@@ -45,8 +48,8 @@ final class ClusterEvents {
     }
 
     private void onCatalogChanged(CatalogChange change) {
-        ClusterEvent event =
-                new ClusterEvent(ClusterEvent.now(), change.kind(), change.subject(), change.message(), change.evidence());
+        ClusterEvent event = new ClusterEvent(
+                ClusterEvent.now(), change.kind(), change.subject(), change.message(), change.evidence());
         stream.publish("service", new CatalogEvent(event, change.service(), change.host()));
     }
 

@@ -109,7 +109,8 @@ final class DashboardEndpoints {
         BlockingQuery.requireServable(catalog, !selected.isEmpty());
         String search = request.query("search").toLowerCase(Locale.ROOT);
         List<Instance> matching = selected.stream()
-                .filter(instance -> !request.has("failing") || instance.service().health() != Health.PASSING)
+                .filter(instance ->
+                        !request.has("failing") || instance.service().health() != Health.PASSING)
                 .filter(instance -> search.isEmpty() || searchText(instance).contains(search))
                 .sorted(Comparator.comparing(Instance::health).reversed())
                 .toList();

@@ -44,9 +44,7 @@ final class Diagnosis {
     }
 
     static String of(Check check) {
-        return check.output().isBlank()
-                ? "check '" + check.name() + "' has no output"
-                : firstLine(check.output());
+        return check.output().isBlank() ? "no output from " + check.name() : firstLine(check.output());
     }
 
     /** Returns the operator's reason if one of the checks stands for maintenance mode. */

@@ -41,7 +41,8 @@ public final class Routes {
      * @param authenticated whether clients must present a token, without which they may not register script checks
      * @param preferZone the default of the parameter {@code prefer-zone}
      */
-    public Routes(Catalog catalog, LocalServices services, AgentControl control, boolean authenticated, boolean preferZone) {
+    public Routes(
+            Catalog catalog, LocalServices services, AgentControl control, boolean authenticated, boolean preferZone) {
         this.catalog = catalog;
         this.agent = new AgentEndpoints(catalog);
         this.registration = new RegistrationEndpoints(services, authenticated);

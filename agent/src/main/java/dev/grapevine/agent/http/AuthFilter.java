@@ -85,7 +85,7 @@ public final class AuthFilter {
 
     private void checkReader(Context context) {
         if (readToken == null || !presents(context, readToken)) {
-            boolean dashboard = context.path().equals("/");
+            boolean dashboard = context.path().matches("/|/ui(/.*)?");
             if (dashboard) context.header("WWW-Authenticate", "Basic realm=\"Grapevine\"");
             throw new HttpException(
                     dashboard ? 401 : 403,

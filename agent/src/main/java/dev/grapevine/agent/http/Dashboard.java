@@ -22,8 +22,20 @@ public final class Dashboard {
 
     /** The ES modules, which import each other as {@code ./NAME.js}. */
     private static final List<String> MODULES = List.of(
-            "page", "api", "router", "widgets", "overview", "services", "instances", "members", "member", "keys", "events",
-            "network", "tracing", "traffic");
+            "page",
+            "api",
+            "router",
+            "widgets",
+            "overview",
+            "services",
+            "instances",
+            "members",
+            "member",
+            "keys",
+            "events",
+            "network",
+            "tracing",
+            "traffic");
 
     /** The class path resource behind each URL path. */
     private static final Map<String, String> RESOURCES = resources();
@@ -77,7 +89,8 @@ public final class Dashboard {
         // Names and tags are untrusted and must not close the script element.
         String data = Json.writeString(responses).replace("<", "\\u003c");
         return page.replace(
-                "</noscript>", "</noscript>\n<script id=\"embedded\" type=\"application/json\">" + data + "</script>\n" + importMap());
+                "</noscript>",
+                "</noscript>\n<script id=\"embedded\" type=\"application/json\">" + data + "</script>\n" + importMap());
     }
 
     /** Returns an import map that contains the modules themselves. */
@@ -85,7 +98,9 @@ public final class Dashboard {
         Map<String, String> imports = new TreeMap<>();
         for (String module : MODULES) {
             byte[] source = text("ui/" + module + ".js").getBytes(StandardCharsets.UTF_8);
-            imports.put(module + ".js", "data:text/javascript;base64," + Base64.getEncoder().encodeToString(source));
+            imports.put(
+                    module + ".js",
+                    "data:text/javascript;base64," + Base64.getEncoder().encodeToString(source));
         }
         return "<script type=\"importmap\">" + Json.writeString(Map.of("imports", imports)) + "</script>";
     }

@@ -44,16 +44,17 @@ function body(instance) {
       tags: labels(instance.tags), metadata: labels(pairs(instance.metadata)) }));
 }
 
-/** An instance that is not passing is open until the user closes it. */
-function InstanceCard({ instance, title, isAlone }) {
+function InstanceCard({ instance, title, startsOpen }) {
   const [choice, setChoice] = useState(null);
-  const isOpen = choice ?? (isAlone || instance.health !== 'passing');
+  const isOpen = choice ?? startsOpen;
   return details({ class: 'instance', open: isOpen },
     summary({ onClick: event => { event.preventDefault(); setChoice(!isOpen); } },
       status(instance.health), ' ', b(title), ' ', span({ class: 'hint' }, endpoint(instance)), ' ',
       !isOpen && (instance.reason || labels(instance.tags))),
     isOpen && body(instance));
 }
+
+const isFailing = instance => instance.maintenance !== null || instance.checks.some(check => check.health !== 'passing');
 
 /** Takes either a service or a host. */
 export function Instances({ service, host, search }) {
@@ -67,7 +68,9 @@ export function Instances({ service, host, search }) {
     p({ class: 'counts' }, present.map(health => status(health, counts[health] + ' ' + health))),
     !matching && hint(present.length ? 'No instance matches the search.' : 'No instance is registered.'),
     div({ id: 'instances' }, instances.map(instance => h(InstanceCard, {
-      key: JSON.stringify([instance.host.name, instance.id]), instance, isAlone: matching === 1,
+      key: JSON.stringify([instance.host.name, instance.id]), instance,
+      // A host's own view already says what is wrong with the host.
+      startsOpen: matching === 1 || (service ? instance.health !== 'passing' : isFailing(instance)),
       title: service ? instance.id + ' on ' + instance.host.name : instance.service + (instance.id === instance.service ? '' : ' (' + instance.id + ')'),
     }))),
     more(matching));

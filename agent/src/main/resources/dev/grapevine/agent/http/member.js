@@ -19,7 +19,7 @@ export function Member({ name, members, search, isAgent }) {
       !member && hint('It has no agent, so only its checks tell whether it is up.'),
       facts({ address: member?.address ?? host.addresses.join(', '), RTT: millis(member?.rttMillis),
         [member ? 'tags' : 'metadata']: labels(member ? tagsOf(member) : pairs(host.metadata)) })),
-    member && panel('why', 'Why it is ' + member.status, progress(why), ol({ id: 'why' }, why.data?.evidence.map(line => li(line)))),
+    member && panel('why', 'Evidence', progress(why), ol({ id: 'why' }, why.data?.evidence.map(line => li(line)))),
     host && panel('checks', 'Node checks',
       progress(resource),
       ul({ id: 'checks', class: host.failure === null && !resource.error ? 'rows' : 'rows stale' }, maintenance('This host', host.maintenance), checkRows(host.checks)),

@@ -35,7 +35,9 @@ class CatalogChangeTest {
     }
 
     private static String change(@Nullable Instance before, @Nullable Instance after) {
-        return CatalogChange.ofInstance(before, after).map(CatalogChangeTest::text).orElse("");
+        return CatalogChange.ofInstance(before, after)
+                .map(CatalogChangeTest::text)
+                .orElse("");
     }
 
     @Test
@@ -75,7 +77,10 @@ class CatalogChangeTest {
         assertThat(failures(2, i -> "a", i -> "s" + i)).hasSize(2);
         assertThat(failures(1_000, i -> "a", i -> "s" + i))
                 .containsExactly("1000 instances on a: passing to critical, its host: 99% full");
-        assertThat(failures(1_000, i -> "h" + i, i -> "web")).singleElement().asString().startsWith("1000 instances of web:");
+        assertThat(failures(1_000, i -> "h" + i, i -> "web"))
+                .singleElement()
+                .asString()
+                .startsWith("1000 instances of web:");
         assertThat(failures(1_000, i -> "h" + i / 10, i -> "s" + i % 10))
                 .singleElement()
                 .asString()
@@ -92,6 +97,8 @@ class CatalogChangeTest {
                             .orElseThrow();
                 })
                 .toList();
-        return CatalogChange.summarized(changes).stream().map(CatalogChangeTest::text).toList();
+        return CatalogChange.summarized(changes).stream()
+                .map(CatalogChangeTest::text)
+                .toList();
     }
 }

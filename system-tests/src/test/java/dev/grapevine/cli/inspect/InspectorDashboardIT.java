@@ -78,7 +78,7 @@ class InspectorDashboardIT {
             browser.page().locator("#members-rest button").first().click();
             browser.awaitText("#members", "m999");
             browser.page().locator("#members a").first().click();
-            browser.awaitText("#why", hostile);
+            browser.awaitText("#member-part", hostile);
             browser.awaitText("#why", "failed in the view of m1");
         }
     }
