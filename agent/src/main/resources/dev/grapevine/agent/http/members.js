@@ -18,7 +18,7 @@ function merge(members = [], hosts = []) {
     .sort((x, y) => rank(y) - rank(x));
 }
 
-export function Members({ members, summary, search, isAgent, isBrief, first = 100 }) {
+export function Members({ members, summary, search, isAgent, isBrief, first = 50 }) {
   // A crawl of Bitcoin may find 100,000 members.
   const [limit, more] = usePaging('members', first, 1000);
   const all = useMemo(() => merge(members.data, summary.data?.hosts), [members.data, summary.data]);

@@ -8,7 +8,7 @@ const { td, tr } = elements;
 const total = ({ passing, warning, critical }) => passing + warning + critical;
 const worst = ({ warning, critical }) => critical ? 'critical' : warning ? 'warning' : 'passing';
 
-export function Services({ summary, search, first = 100 }) {
+export function Services({ summary, search, first = 50 }) {
   const [limit, more] = usePaging('services', first);
   const found = (summary.data?.services ?? [])
     .filter(service => matches(search, service.name, worst(service.counts), ...service.tags))
