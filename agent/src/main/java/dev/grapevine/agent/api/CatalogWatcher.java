@@ -68,7 +68,7 @@ final class CatalogWatcher {
 
     private static Set<String> drain(Set<String> names) {
         Set<String> drained = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-        for (String name : names) if (names.remove(name)) drained.add(name);
+        for (String name : List.copyOf(names)) if (names.remove(name)) drained.add(name);
         return drained;
     }
 
