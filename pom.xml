@@ -103,6 +103,8 @@
     <nomad.version>1.11.3</nomad.version>
     <traefik.version>3.7.1</traefik.version>
     <javalin.version>7.3.0</javalin.version>
+    <jetty.version>12.1.15</jetty.version> <!-- Javalin's -->
+    <grpc.version>1.85.1</grpc.version>
     <awaitility.version>4.4.0</awaitility.version>
     <playwright.version>1.64.0</playwright.version>
     <surefire.version>3.6.1</surefire.version>
@@ -147,6 +149,10 @@
       <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId><version>${dnsjava.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>io.javalin</groupId><artifactId>javalin</artifactId><version>${javalin.version}</version></dependency>
+      <dependency><groupId>org.eclipse.jetty.http2</groupId><artifactId>jetty-http2-client</artifactId><version>${jetty.version}</version></dependency>
+      <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-alpn-java-client</artifactId><version>${jetty.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId><version>${grpc.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>${grpc.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
       <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><version>${jazzer.version}</version></dependency>

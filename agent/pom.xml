@@ -18,6 +18,8 @@
       <!-- Annotation scanning is for WAR files, and would bring in ASM, CDI and JNDI. -->
       <exclusions><exclusion><groupId>org.eclipse.jetty.ee10</groupId><artifactId>jetty-ee10-annotations</artifactId></exclusion></exclusions>
     </dependency>
+    <dependency><groupId>org.eclipse.jetty.http2</groupId><artifactId>jetty-http2-client</artifactId></dependency>
+    <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-alpn-java-client</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId></dependency>
     <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId></dependency>
@@ -26,5 +28,7 @@
     <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -115,6 +115,8 @@
                 <args><arg>agent</arg></args>
                 <jvmFlags>
                   <jvmFlag>-XX:+UseSerialGC</jvmFlag><jvmFlag>-XX:TieredStopAtLevel=1</jvmFlag><jvmFlag>-Xms8m</jvmFlag>
+                  <!-- As PID 1, the agent calls waitpid for the orphans of script checks. -->
+                  <jvmFlag>--enable-native-access=ALL-UNNAMED</jvmFlag>
                   <!-- Nothing is written outside /data, so the root file system can be read-only. -->
                   <jvmFlag>-XX:-UsePerfData</jvmFlag><jvmFlag>-Djava.io.tmpdir=/data</jvmFlag>
                 </jvmFlags>

@@ -7,6 +7,8 @@ import dev.grapevine.agent.catalog.BlockingQueryIndex;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.dns.DnsResolver;
 import dev.grapevine.agent.dns.DnsServer;
+import dev.grapevine.agent.health.ExternalChecks;
+import dev.grapevine.agent.health.ExternalServices;
 import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
@@ -131,13 +133,20 @@ public final class Agent implements AutoCloseable, AgentControl {
                 settings.getDuration("checks.min-deregister-after"),
                 directory);
         resources.add(local);
+        resources.add(new ExternalChecks(catalog, settings.getDuration("checks.min-deregister-after")));
         services = local;
         apply(settings);
         if (httpAddress != null) {
             Set<String> names = new HashSet<>(AuthFilter.localHostNames());
             names.addAll(settings.getList("http.names"));
-            List<Route> routes =
-                    new Routes(catalog, local, this, token != null, settings.getBoolean("http.prefer-zone")).table();
+            List<Route> routes = new Routes(
+                            catalog,
+                            local,
+                            new ExternalServices(catalog, directory != null),
+                            this,
+                            token != null,
+                            settings.getBoolean("http.prefer-zone"))
+                    .table();
             SSLContext tls = tls(settings);
             String readToken = settings.getString("http.read-token");
             AuthFilter auth = new AuthFilter(token, readToken.isEmpty() ? null : readToken, names);

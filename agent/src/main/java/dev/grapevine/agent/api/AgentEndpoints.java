@@ -1,42 +1,29 @@
 package dev.grapevine.agent.api;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.grapevine.Grapevine;
-import dev.grapevine.Service.Health;
 import dev.grapevine.agent.catalog.Catalog;
-import dev.grapevine.agent.health.Fields;
-import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
-import java.io.IOException;
 import java.net.InetAddress;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Consul's {@code /v1/agent} and {@code /v1/status}: this host's services and checks, and membership commands. */
 final class AgentEndpoints {
     private static final long COMMAND_TIMEOUT_SECONDS = 10;
-
-    private record Deregistration(
-            @Nullable String node,
-            @JsonAlias("service_id") @Nullable String serviceId,
-            @JsonAlias("check_id") @Nullable String checkId) {}
 
     private final Grapevine node;
 
     AgentEndpoints(Catalog catalog) {
         this.node = catalog.node();
     }
-
 
     /** Joins a seed. Rejects an unknown host up front, since the node would retry it indefinitely. */
     Response join(Request request) throws InterruptedException {
@@ -69,20 +56,8 @@ final class AgentEndpoints {
         return removeNode(request.pathParam());
     }
 
-    Response deregisterNode(Request request) throws IOException {
-        Deregistration target = request.json(Deregistration.class);
-        String name = target.node();
-        if (name == null) throw new HttpException(400, "the field Node is missing");
-        if (Fields.isSet(target.serviceId()) || Fields.isSet(target.checkId()))
-            throw new HttpException(
-                    400,
-                    "deregister a service or check at its own agent, " + name
-                            + "; give only the Node to remove a failed host with all its services");
-        return removeNode(name);
-    }
-
     /** Removes a failed member with all its services. Idempotent, since clients call it once per service. */
-    private Response removeNode(String name) {
+    Response removeNode(String name) {
         Member member = node.member(name).orElseThrow(() -> new HttpException(404, "unknown member '" + name + "'"));
         if (member.isLive())
             throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");

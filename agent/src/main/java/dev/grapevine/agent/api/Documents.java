@@ -32,7 +32,11 @@ final class Documents {
         catalog.onService(name -> revisions.retain(Catalog.serviceResource(name), () -> {
             Set<Id> ids = new HashSet<>();
             for (Instance instance : catalog.instances(name))
-                addIds(ids, instance.host(), instance.service().id(), instance.service().checks());
+                addIds(
+                        ids,
+                        instance.host(),
+                        instance.service().id(),
+                        instance.service().checks());
             return ids;
         }));
         catalog.onHost(name -> revisions.retain(Catalog.hostResource(name), () -> {
@@ -49,15 +53,18 @@ final class Documents {
 
     Consul.Node node(Host host) {
         Map<String, String> tagged = new TreeMap<>();
+        tagged.putAll(host.taggedAddresses());
         if (host.member() != null)
             for (String network : List.of("lan", "wan")) {
                 tagged.put(network, host.address());
                 for (String own : host.addresses()) tagged.put(network + (own.contains(":") ? "_ipv6" : "_ipv4"), own);
             }
         Revision revision = revisions.of(
-                Catalog.hostResource(host.name()), new Id(host.name(), "", ""), List.of(host.addresses(), host.meta()));
+                Catalog.hostResource(host.name()),
+                new Id(host.name(), "", ""),
+                List.of(host.addresses(), host.meta(), host.id(), tagged));
         return new Consul.Node(
-                Consul.nodeId(host.name()),
+                host.member() == null ? host.id() : Consul.nodeId(host.name()),
                 host.name(),
                 host.address(),
                 catalog.datacenter(),

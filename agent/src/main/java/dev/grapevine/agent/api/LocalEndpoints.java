@@ -7,7 +7,6 @@ import dev.grapevine.agent.api.Consul.AgentService;
 import dev.grapevine.agent.api.Consul.CheckStatus;
 import dev.grapevine.agent.api.Consul.ServiceHealth;
 import dev.grapevine.agent.catalog.Catalog;
-import dev.grapevine.agent.catalog.Host;
 import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
@@ -52,7 +51,8 @@ final class LocalEndpoints {
             Optional<Service> service =
                     local.all().stream().filter(each -> each.id().equals(id)).findFirst();
             if (service.isEmpty()) return Response.text(404, "unknown service ID: " + id);
-            String hash = Long.toHexString(Digest.of(Consul.json(AgentService.of(service.get())).body()));
+            String hash = Long.toHexString(
+                    Digest.of(Consul.json(AgentService.of(service.get())).body()));
             if (!mayWait || !hash.equals(request.query("hash")))
                 return Consul.json(AgentService.of(service.get(), hash, 0, 0))
                         .withHeaders(Map.of("X-Consul-ContentHash", hash));
@@ -70,7 +70,7 @@ final class LocalEndpoints {
     }
 
     private List<Check> hostChecks() {
-        return catalog.host(host).map(Host::checks).orElse(List.of());
+        return local.nodeChecks();
     }
 
     Response healthById(Request request) {
@@ -110,7 +110,8 @@ final class LocalEndpoints {
         boolean inMaintenance = checks.stream()
                 .anyMatch(check -> check.checkId().equals("_node_maintenance")
                         || check.checkId().startsWith("_service_maintenance:"));
-        String status = inMaintenance ? MAINTENANCE : Consul.status(service.health().worse(Health.of(ofHost)));
+        String status =
+                inMaintenance ? MAINTENANCE : Consul.status(service.health().worse(Health.of(ofHost)));
         return new ServiceHealth(status, AgentService.of(service), checks);
     }
 }

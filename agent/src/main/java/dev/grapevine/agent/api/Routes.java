@@ -10,6 +10,7 @@ import static dev.grapevine.agent.http.Route.route;
 
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.health.ExternalServices;
 import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.HttpException;
@@ -23,6 +24,7 @@ public final class Routes {
     private final Catalog catalog;
     private final AgentEndpoints agent;
     private final RegistrationEndpoints registration;
+    private final ExternalEndpoints external;
     private final OperatorEndpoints operator;
     private final CatalogEndpoints cluster;
     private final SelfEndpoints self;
@@ -42,10 +44,16 @@ public final class Routes {
      * @param preferZone the default of the parameter {@code prefer-zone}
      */
     public Routes(
-            Catalog catalog, LocalServices services, AgentControl control, boolean authenticated, boolean preferZone) {
+            Catalog catalog,
+            LocalServices services,
+            ExternalServices externalServices,
+            AgentControl control,
+            boolean authenticated,
+            boolean preferZone) {
         this.catalog = catalog;
         this.agent = new AgentEndpoints(catalog);
         this.registration = new RegistrationEndpoints(services, authenticated);
+        this.external = new ExternalEndpoints(catalog, externalServices, agent);
         this.operator = new OperatorEndpoints(catalog, control);
         this.cluster = new CatalogEndpoints(catalog, preferZone);
         this.self = new SelfEndpoints(catalog, services, control);
@@ -91,7 +99,8 @@ public final class Routes {
                 consul(READ, "/v1/catalog/node-services/<node>", cluster::nodeServices),
                 consul(READ, "/v1/catalog/services", cluster::services),
                 consul(READ, "/v1/catalog/service/<name>", cluster::service),
-                consul(WRITE, "/v1/catalog/deregister", agent::deregisterNode),
+                consul(WRITE, "/v1/catalog/register", external::register),
+                consul(WRITE, "/v1/catalog/deregister", external::deregister),
                 consul(READ, "/v1/health/service/<name>", cluster::serviceHealth),
                 consul(READ, "/v1/health/checks/<name>", cluster::serviceChecks),
                 consul(READ, "/v1/health/node/<node>", cluster::nodeChecks),

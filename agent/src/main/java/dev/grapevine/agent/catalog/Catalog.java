@@ -8,6 +8,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,7 @@ public final class Catalog {
     private final String datacenter;
     private final @Nullable ConfirmedStatuses confirmed;
     private final Duration maxStale;
+    private final ExternalHosts external;
     private final BlockingQueryIndex index;
     private final List<Consumer<String>> serviceListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<String>> hostListeners = new CopyOnWriteArrayList<>();
@@ -55,12 +58,18 @@ public final class Catalog {
      * @param keepHealthWhenIsolated whether to ignore member failures declared while this agent is isolated
      * @param maxStale see {@link #isTooStale}
      */
-    public Catalog(Grapevine node, String datacenter, boolean keepHealthWhenIsolated, Duration maxStale, BlockingQueryIndex index) {
+    public Catalog(
+            Grapevine node,
+            String datacenter,
+            boolean keepHealthWhenIsolated,
+            Duration maxStale,
+            BlockingQueryIndex index) {
         this.index = index;
         this.node = node;
         this.datacenter = datacenter;
         this.maxStale = maxStale;
         confirmed = keepHealthWhenIsolated ? new ConfirmedStatuses(node, this::onHostChanged) : null;
+        external = new ExternalHosts(node, this::notifyHostListeners, this::onServiceChanged);
         node.services().listen(this::onServiceChanged);
         node.services().onNodeChecks(this::notifyHostListeners);
         node.onMember(change -> notifyHostListeners(change.member().name()));
@@ -74,6 +83,7 @@ public final class Catalog {
             index.markChanged(NODES);
             index.markChanged(CHECKS);
         });
+        external.start();
         sync();
     }
 
@@ -89,6 +99,10 @@ public final class Catalog {
 
     public Grapevine node() {
         return node;
+    }
+
+    public ExternalHosts external() {
+        return external;
     }
 
     public String datacenter() {
@@ -107,7 +121,8 @@ public final class Catalog {
             Set<String> tags = new HashSet<>();
             for (Instance instance : instances) {
                 tags.add(instance.service().name()); // each spelling is an entry of the list
-                for (String tag : instance.service().tags()) tags.add(instance.service().name() + "/" + tag);
+                for (String tag : instance.service().tags())
+                    tags.add(instance.service().name() + "/" + tag);
             }
             return !tags.equals(tagsByService.put(service, tags));
         }
@@ -182,8 +197,18 @@ public final class Catalog {
                                 + Objects.requireNonNullElse(syncError, "the agent has just started")));
     }
 
-    /** Returns all hosts, except members that have left. */
+    /** Returns all hosts, except members that have left, sorted by name. */
     public List<Host> hosts() {
+        return merge(memberHosts(), external.hosts(), Comparator.comparing(Host::name));
+    }
+
+    private static <T> List<T> merge(List<T> sorted, List<T> others, Comparator<T> order) {
+        return others.isEmpty()
+                ? sorted
+                : Stream.concat(sorted.stream(), others.stream()).sorted(order).toList();
+    }
+
+    private List<Host> memberHosts() {
         return node.members().stream()
                 .filter(member -> member.status() != Status.LEFT)
                 .map(member -> hostOf(member, node.services().nodeChecks(member.name())))
@@ -195,7 +220,8 @@ public final class Catalog {
         return node.member(name)
                 .filter(member -> member.status() != Status.LEFT)
                 .map(member -> hostOf(member, node.services().nodeChecks(name)))
-                .or(() -> hosts().stream()
+                .or(() -> external.host(name))
+                .or(() -> memberHosts().stream()
                         .filter(host -> host.name().equalsIgnoreCase(name))
                         .findFirst());
     }
@@ -206,19 +232,27 @@ public final class Catalog {
 
     /** Returns the services of a host, sorted by id. */
     public List<Service> servicesOf(Host host) {
-        return node.services().of(host.name());
+        return host.member() == null
+                ? external.servicesOf(host.name())
+                : node.services().of(host.name());
     }
 
     /** Returns the names of all services in ascending order, in each spelling that an instance uses. */
     public Set<String> serviceNames() {
-        return node.services().names();
+        Set<String> names = new TreeSet<>(node.services().names());
+        names.addAll(external.serviceNames());
+        return names;
     }
 
     /** Returns all instances of a service, whatever their health, sorted by host and id. Its name may be in any case. */
     public List<Instance> instances(String service) {
-        return node.services().find(service).stream()
+        List<Instance> ofMembers = node.services().find(service).stream()
                 .map(instance -> new Instance(hostOf(instance.node(), instance.nodeChecks()), instance.service()))
                 .toList();
+        return merge(
+                ofMembers,
+                external.instances(service),
+                Comparator.comparing(instance -> instance.host().name()));
     }
 
     /** Returns only the instances in this agent's zone if one of them is usable; otherwise all. */

@@ -15,13 +15,27 @@ import org.jspecify.annotations.Nullable;
  * @param addresses IP addresses, the main one first; for an external host one address or host name
  * @param checks the checks of the host as a whole, not counting the failure detector
  * @param member null for an external host
+ * @param id what an external host was registered with; may be empty
+ * @param taggedAddresses the further addresses that an external host was registered with, by label
  */
 public record Host(
         String name,
         List<String> addresses,
         Map<String, String> meta,
         List<Check> checks,
-        @Nullable Member member) {
+        @Nullable Member member,
+        String id,
+        Map<String, String> taggedAddresses) {
+    /** Creates a host without an id or tagged addresses. */
+    public Host(
+            String name,
+            List<String> addresses,
+            Map<String, String> meta,
+            List<Check> checks,
+            @Nullable Member member) {
+        this(name, addresses, meta, checks, member, "", Map.of());
+    }
+
     static Host of(Member member, List<Check> checks) {
         return new Host(
                 member.name(),

@@ -70,7 +70,7 @@ public record CheckSpec(
     private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
-    private static final int MAX_OUTPUT_CHARS = 4096; // Consul's default
+    static final int MAX_OUTPUT_CHARS = 4096; // Consul's default
 
     /** Returns the types for which a target is set; a valid check has one. */
     List<CheckType> types() {

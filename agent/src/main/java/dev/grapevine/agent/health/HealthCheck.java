@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * those of an {@link AwakeClock}. Not thread-safe.
  */
 final class HealthCheck {
-    static final int MAX_REPLICATED_CHARS = 256;
+    private static final int MAX_REPLICATED_CHARS = 256;
     // The output may differ on every run, and each change is gossiped and wakes blocking queries.
     private static final long FAILING_OUTPUT_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long PASSING_OUTPUT_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
@@ -86,6 +86,11 @@ final class HealthCheck {
         failures = previous.failures;
         criticalSinceNanos = previous.criticalSinceNanos;
         replicatedNanos = previous.replicatedNanos;
+    }
+
+    /** Sets the status that holds until the first results, in place of the definition's. */
+    void startFrom(Health initial) {
+        health = initial;
     }
 
     Saved save(long nowNanos, long nowMillis) {

@@ -21,7 +21,9 @@ final class Probes {
                 case TCP -> SocketChecks.tcp(spec);
                 case UDP -> SocketChecks.udp(spec);
                 case SCRIPT -> ScriptCheck.run(spec);
-                case GRPC, H2PING, TTL, ALIAS, MAINTENANCE -> throw new IllegalArgumentException("not a probe");
+                case GRPC -> GrpcCheck.run(spec);
+                case H2PING -> Http2Connection.ping(spec);
+                case TTL, ALIAS, MAINTENANCE -> throw new IllegalArgumentException("not a probe");
             };
         } catch (IOException | RuntimeException failure) {
             return new CheckResult(Health.CRITICAL, describe(failure, spec));

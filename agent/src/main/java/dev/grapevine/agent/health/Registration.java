@@ -45,7 +45,7 @@ public record Registration(
         @Nullable String namespace,
         @Nullable String partition,
         @Nullable String kind,
-        @Nullable Map<String, Object> connect,
+        @Nullable Object connect,
         @Nullable Object proxy,
         @Nullable Object locality,
         @Nullable Object ports,
@@ -95,8 +95,10 @@ public record Registration(
 
     /** An empty {@code SidecarService} asks for a proxy with default settings. */
     private boolean hasSidecar() {
-        return Fields.withoutNulls(connect).keySet().stream()
-                .anyMatch(key -> key.replace("_", "").equalsIgnoreCase("SidecarService"));
+        return connect instanceof Map<?, ?> fields
+                && fields.entrySet().stream()
+                        .anyMatch(field -> field.getValue() != null
+                                && field.getKey().toString().matches("(?i)sidecar_?service"));
     }
 
     /**

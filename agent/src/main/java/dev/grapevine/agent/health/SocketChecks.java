@@ -37,14 +37,14 @@ final class SocketChecks {
         }
     }
 
-    /** Sends an empty datagram. As in Consul, silence passes, since few servers answer it; an ICMP error fails. */
+    /** Sends a datagram. As in Consul, silence passes, since few servers answer it; an ICMP error fails. */
     static CheckResult udp(CheckSpec spec) throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + spec.timeoutDuration().toNanos();
         return Target.parse(String.valueOf(spec.udp())).tryAddresses(deadlineNanos, (address, waitMillis) -> {
             try (DatagramSocket socket = new DatagramSocket()) {
                 socket.connect(address);
                 socket.setSoTimeout(waitMillis);
-                socket.send(new DatagramPacket(new byte[0], 0));
+                socket.send(new DatagramPacket(new byte[] {'\n'}, 1)); // a connected socket would not send an empty one
                 socket.receive(new DatagramPacket(new byte[1], 1));
                 return new CheckResult(Health.PASSING, "response from " + spec.udp());
             } catch (SocketTimeoutException silence) {

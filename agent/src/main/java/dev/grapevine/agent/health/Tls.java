@@ -1,7 +1,7 @@
 package dev.grapevine.agent.health;
 
 import java.io.IOException;
-import java.security.NoSuchAlgorithmException;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
@@ -11,10 +11,14 @@ import javax.net.ssl.SSLParameters;
 final class Tls {
     private Tls() {}
 
+    /** Returns a new context: a shared one would resume sessions, and so skip the verification of the certificate. */
     static SSLContext context(CheckSpec spec) throws IOException {
+        if (Boolean.TRUE.equals(spec.tlsSkipVerify())) return InsecureTrustManager.context();
         try {
-            return Boolean.TRUE.equals(spec.tlsSkipVerify()) ? InsecureTrustManager.context() : SSLContext.getDefault();
-        } catch (NoSuchAlgorithmException e) {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, null, null);
+            return context;
+        } catch (GeneralSecurityException e) {
             throw new IOException("cannot load the trust store: " + e.getMessage(), e);
         }
     }

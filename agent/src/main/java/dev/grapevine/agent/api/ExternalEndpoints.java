@@ -1,0 +1,68 @@
+package dev.grapevine.agent.api;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.Host;
+import dev.grapevine.agent.health.ExternalRegistration;
+import dev.grapevine.agent.health.ExternalServices;
+import dev.grapevine.agent.health.Fields;
+import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.membership.Member;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Consul's {@code /v1/catalog/register} and {@code deregister}, for hosts without an agent. */
+final class ExternalEndpoints {
+    private record Deregistration(
+            @Nullable String datacenter,
+            @Nullable String node,
+            @JsonAlias("service_id") @Nullable String serviceId,
+            @JsonAlias("check_id") @Nullable String checkId) {}
+
+    private final Catalog catalog;
+    private final ExternalServices external;
+    private final AgentEndpoints agent;
+
+    ExternalEndpoints(Catalog catalog, ExternalServices external, AgentEndpoints agent) {
+        this.catalog = catalog;
+        this.external = external;
+        this.agent = agent;
+    }
+
+    Response register(Request request) throws IOException, InterruptedException {
+        ExternalRegistration registration = request.json(ExternalRegistration.class);
+        requireWritable(registration.datacenter());
+        external.register(registration);
+        return Consul.json(true);
+    }
+
+    Response deregister(Request request) throws IOException, InterruptedException {
+        Deregistration target = request.json(Deregistration.class);
+        String name = Objects.requireNonNullElse(target.node(), "");
+        if (name.isEmpty()) throw new HttpException(400, "the field Node is missing");
+        requireWritable(target.datacenter());
+        String serviceId = Objects.requireNonNullElse(target.serviceId(), "");
+        String checkId = Objects.requireNonNullElse(target.checkId(), "");
+        Optional<Member> member = catalog.host(name).map(Host::member);
+        if (member.isEmpty()) external.deregister(name, serviceId, checkId);
+        else if (serviceId.isEmpty() && checkId.isEmpty())
+            agent.removeNode(member.get().name());
+        else
+            throw new HttpException(
+                    400,
+                    "deregister a service or check at its own agent, " + name
+                            + "; give only the Node to remove a failed host with all its services");
+        return Consul.json(true);
+    }
+
+    /** Before its initial sync, an agent knows neither the members nor what a host already has. */
+    private void requireWritable(@Nullable String datacenter) {
+        if (Fields.isSet(datacenter) && !catalog.datacenter().equals(datacenter))
+            throw new HttpException(500, "No path to datacenter");
+        BlockingQuery.requireServable(catalog, true);
+    }
+}

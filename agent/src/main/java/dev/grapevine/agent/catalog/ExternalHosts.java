@@ -1,0 +1,186 @@
+package dev.grapevine.agent.catalog;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
+import dev.grapevine.Service;
+import dev.grapevine.agent.http.Json;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The hosts without an agent, which all agents share in a last-writer-wins map. Thread-safe. */
+public final class ExternalHosts {
+    private static final Logger LOG = LoggerFactory.getLogger(ExternalHosts.class);
+
+    private final Grapevine node;
+    private final LwwMap map;
+    private final Consumer<String> onHost;
+    private final Consumer<String> onService;
+    // All guarded by this. Hosts are keyed by their prefix.
+    private final Map<String, Map<String, ExternalRecord>> records = new HashMap<>();
+    private final Map<String, ExternalHost> hosts = new HashMap<>();
+    private final Map<String, Set<String>> hostsByService = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private List<Member> members = List.of();
+    private Set<String> memberNames = Set.of(); // of members, in lower case
+    private volatile long version;
+
+    /** The listeners get the names of the hosts and services that have changed. */
+    ExternalHosts(Grapevine node, Consumer<String> onHost, Consumer<String> onService) {
+        this.node = node;
+        this.map = node.state().lwwMap("grapevine/external");
+        this.onHost = onHost;
+        this.onService = onService;
+    }
+
+    void start() {
+        map.listen("", change -> refresh(change.key()));
+        map.keys().forEach(this::refresh);
+        node.onMember(
+                change -> servicesOf(change.member().name()).forEach(service -> onService.accept(service.name())));
+    }
+
+    /**
+     * Writes a record. Readers on this agent see it once the future completes.
+     *
+     * @return fails if a limit of the replicated state is exceeded
+     */
+    public CompletableFuture<Void> put(String host, ExternalRecord record) {
+        String key = ExternalRecord.prefix(host) + record.localKey();
+        return map.put(key, Json.write(record)).thenRunAsync(() -> refresh(key), Thread::startVirtualThread);
+    }
+
+    /** Deletes a record; see {@link #put}. */
+    public CompletableFuture<Void> remove(String host, ExternalRecord record) {
+        String key = ExternalRecord.prefix(host) + record.localKey();
+        return map.remove(key).thenRunAsync(() -> refresh(key), Thread::startVirtualThread);
+    }
+
+    /** Returns the records of a host, whose name may be in any case. */
+    public synchronized List<ExternalRecord> recordsOf(String host) {
+        return List.copyOf(
+                records.getOrDefault(ExternalRecord.prefix(host), Map.of()).values());
+    }
+
+    /** Returns a number that changes with each record. */
+    public long version() {
+        return version;
+    }
+
+    /** Returns whether a member has this name, in any case. A member hides the external host of its name. */
+    public synchronized boolean isMember(String name) {
+        List<Member> current = node.members();
+        if (!current.equals(members)) {
+            members = current;
+            memberNames = current.stream()
+                    .filter(member -> member.status() != Status.LEFT)
+                    .map(member -> member.name().toLowerCase(Locale.ROOT))
+                    .collect(Collectors.toSet());
+        }
+        return memberNames.contains(name.toLowerCase(Locale.ROOT));
+    }
+
+    /** Returns the hosts that no member hides, in no order. */
+    public synchronized List<Host> hosts() {
+        return visible(hosts.keySet()).map(ExternalHost::host).toList();
+    }
+
+    /** Returns the host with this name, in any case, unless a member hides it. */
+    public synchronized Optional<Host> host(String name) {
+        return visible(Set.of(ExternalRecord.prefix(name)))
+                .map(ExternalHost::host)
+                .findFirst();
+    }
+
+    synchronized List<Service> servicesOf(String name) {
+        return servicesOf(hosts.get(ExternalRecord.prefix(name)));
+    }
+
+    private static List<Service> servicesOf(@Nullable ExternalHost host) {
+        return host == null ? List.of() : List.copyOf(host.services().values());
+    }
+
+    synchronized List<String> serviceNames() {
+        return visible(hosts.keySet())
+                .flatMap(host -> host.services().values().stream())
+                .map(Service::name)
+                .toList();
+    }
+
+    synchronized List<Instance> instances(String name) {
+        return visible(hostsByService.getOrDefault(name, Set.of()))
+                .flatMap(host -> host.services().values().stream()
+                        .filter(service -> service.name().equalsIgnoreCase(name))
+                        .map(service -> new Instance(host.host(), service)))
+                .toList();
+    }
+
+    private Stream<ExternalHost> visible(Set<String> prefixes) {
+        return prefixes.stream()
+                .map(hosts::get)
+                .filter(host -> host != null && !isMember(host.host().name()));
+    }
+
+    /** Re-reads one entry from the replica instead of applying an event, so the order of events does not matter. */
+    private void refresh(String key) {
+        String prefix = key.substring(0, key.indexOf('/') + 1);
+        ExternalHost before;
+        ExternalHost after;
+        synchronized (this) {
+            ExternalRecord record =
+                    map.get(key).map(bytes -> parse(key, prefix, bytes)).orElse(null);
+            Map<String, ExternalRecord> own = records.computeIfAbsent(prefix, unused -> new HashMap<>());
+            ExternalRecord previous = record == null ? own.remove(key) : own.put(key, record);
+            if (own.isEmpty()) records.remove(prefix);
+            if (Objects.equals(previous, record)) return;
+            after = ExternalHost.of(own.values());
+            before = after == null ? hosts.remove(prefix) : hosts.put(prefix, after);
+            for (Service service : servicesOf(before))
+                hostsByService.computeIfPresent(
+                        service.name(), (name, on) -> on.remove(prefix) && on.isEmpty() ? null : on);
+            for (Service service : servicesOf(after))
+                hostsByService
+                        .computeIfAbsent(service.name(), name -> new HashSet<>())
+                        .add(prefix);
+            version = version + 1;
+        }
+        notifyListeners(before, after);
+        notifyListeners(after, before);
+    }
+
+    /** Reports what {@code host} has and {@code other} has not. */
+    private void notifyListeners(@Nullable ExternalHost host, @Nullable ExternalHost other) {
+        if (host == null) return;
+        Map<String, Service> unchanged = Map.of();
+        if (other != null && other.host().equals(host.host())) unchanged = other.services();
+        else onHost.accept(host.host().name());
+        for (Service service : host.services().values())
+            if (!service.equals(unchanged.get(service.id()))) onService.accept(service.name());
+    }
+
+    /** Returns null for what a peer wrote that this release cannot read. */
+    private static @Nullable ExternalRecord parse(String key, String prefix, byte[] bytes) {
+        try {
+            ExternalRecord record = Json.read(bytes, ExternalRecord.class);
+            String own = record instanceof ExternalRecord.OfHost host ? ExternalRecord.prefix(host.name()) : prefix;
+            return key.equals(own + record.localKey()) ? record : null;
+        } catch (RuntimeException e) {
+            LOG.debug("cannot read the external record {}: {}", key, e.toString());
+            return null;
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package dev.grapevine.agent.catalog;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import dev.grapevine.Service;
+import dev.grapevine.Service.Check;
+import dev.grapevine.Service.Health;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * One replicated fact about a host without an agent. Each is written on its own, so that agents that register different
+ * services of a host at the same time lose nothing. The component names are the keys of the replicated JSON.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "record")
+@JsonSubTypes({
+    @JsonSubTypes.Type(value = ExternalRecord.OfHost.class, name = "host"),
+    @JsonSubTypes.Type(value = ExternalRecord.OfService.class, name = "service"),
+    @JsonSubTypes.Type(value = ExternalRecord.OfCheck.class, name = "check"),
+    @JsonSubTypes.Type(value = ExternalRecord.OfResult.class, name = "result")
+})
+public sealed interface ExternalRecord {
+    /** Returns what identifies this record among those of its host. */
+    String localKey();
+
+    /** Returns the prefix of a host's keys; the name may be in any case. */
+    static String prefix(String host) {
+        return URLEncoder.encode(host.toLowerCase(Locale.ROOT), StandardCharsets.UTF_8) + "/";
+    }
+
+    /** The host itself, without which its other records are not listed. */
+    record OfHost(String name, String id, String address, Map<String, String> taggedAddresses, Map<String, String> meta)
+            implements ExternalRecord {
+        public OfHost {
+            if (name.isEmpty() || address.isEmpty()) throw new IllegalArgumentException("name or address is empty");
+            Objects.requireNonNull(id);
+            taggedAddresses = Map.copyOf(taggedAddresses);
+            meta = Map.copyOf(meta);
+        }
+
+        @Override
+        public String localKey() {
+            return "host";
+        }
+    }
+
+    /** A service without its checks. */
+    record OfService(Service service) implements ExternalRecord {
+        @Override
+        public String localKey() {
+            return "service/" + service.id();
+        }
+    }
+
+    /**
+     * A check.
+     *
+     * @param serviceId empty for a check of the host
+     * @param check with the status that was registered
+     * @param definition how agents run it, as JSON; empty if they do not
+     */
+    record OfCheck(String serviceId, Check check, String definition) implements ExternalRecord {
+        public OfCheck {
+            Stream.of(
+                            serviceId,
+                            definition,
+                            check.id(),
+                            check.name(),
+                            check.health(),
+                            check.output(),
+                            check.type(),
+                            check.notes())
+                    .forEach(Objects::requireNonNull);
+        }
+
+        @Override
+        public String localKey() {
+            return "check/" + check.id();
+        }
+    }
+
+    /**
+     * The latest result of a check. It is a record of its own, so that a late result cannot undo a deregistration.
+     *
+     * @param definitionHash of the definition that was run; the result says nothing about another
+     */
+    record OfResult(String checkId, int definitionHash, Health health, String output) implements ExternalRecord {
+        public OfResult {
+            Stream.of(checkId, health, output).forEach(Objects::requireNonNull);
+        }
+
+        @Override
+        public String localKey() {
+            return "state/" + checkId; // no longer than the key of its check
+        }
+    }
+}

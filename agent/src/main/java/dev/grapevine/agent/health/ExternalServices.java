@@ -1,0 +1,138 @@
+package dev.grapevine.agent.health;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.ExternalHosts;
+import dev.grapevine.agent.catalog.ExternalRecord;
+import dev.grapevine.agent.catalog.ExternalRecord.OfCheck;
+import dev.grapevine.agent.catalog.ExternalRecord.OfHost;
+import dev.grapevine.agent.catalog.ExternalRecord.OfResult;
+import dev.grapevine.agent.catalog.ExternalRecord.OfService;
+import dev.grapevine.agent.http.HttpException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Registers the services of hosts without an agent. With a data directory, a method returns once its change is on disk. */
+public final class ExternalServices {
+    private static final int MAX_KEY_BYTES = 255;
+    private static final long WRITE_TIMEOUT_SECONDS = 10;
+
+    private final Grapevine node;
+    private final ExternalHosts hosts;
+    private final boolean isDurable;
+
+    /** @param isDurable whether the node has a data directory */
+    public ExternalServices(Catalog catalog, boolean isDurable) {
+        this.node = catalog.node();
+        this.hosts = catalog.external();
+        this.isDurable = isDurable;
+    }
+
+    /**
+     * Adds or replaces a host, and a service and checks of it. Its other services and checks stay.
+     *
+     * @throws HttpException if the registration is invalid or names a member; then nothing changes
+     */
+    public void register(ExternalRegistration registration) throws InterruptedException {
+        String host = registration.nodeName();
+        if (hosts.isMember(host))
+            throw new HttpException(
+                    409,
+                    host
+                            + " is a member of the cluster: use /v1/agent/service/register at its own agent, or another Node");
+        boolean isKnown = hosts.host(host).isPresent();
+        List<ExternalRecord> existing = hosts.recordsOf(host);
+        List<OfCheck> checks = registration.toChecks();
+
+        // Checks first, so that the service is never seen without them.
+        List<ExternalRecord> records = new ArrayList<>(checks);
+        registration.toService().ifPresent(service -> records.add(new OfService(service)));
+        if (!isKnown || !Boolean.TRUE.equals(registration.skipNodeUpdate())) records.add(registration.toHost());
+        for (OfCheck check : checks)
+            if (!check.serviceId().isEmpty()
+                    && !hasService(records, check.serviceId())
+                    && !(isKnown && hasService(existing, check.serviceId())))
+                throw new HttpException(400, "ServiceID '" + check.serviceId() + "' names no service on " + host);
+        for (ExternalRecord record : records)
+            if ((ExternalRecord.prefix(host) + record.localKey()).getBytes(StandardCharsets.UTF_8).length
+                    > MAX_KEY_BYTES)
+                throw new HttpException(400, "Node and ID are too long together: use at most 240 bytes");
+
+        // What is left of an earlier host of this name, after a write that raced with its deregistration.
+        if (!isKnown) for (ExternalRecord record : existing) await(hosts.remove(host, record));
+        for (ExternalRecord record : records) await(hosts.put(host, record));
+        flush();
+    }
+
+    private static boolean hasService(List<ExternalRecord> records, String id) {
+        return records.stream()
+                .anyMatch(record -> record instanceof OfService found
+                        && found.service().id().equals(id));
+    }
+
+    /**
+     * Removes a service with its checks, or else a check, or else the whole host. Does nothing if it is unknown.
+     *
+     * @param serviceId empty for none
+     * @param checkId empty for none
+     */
+    public void deregister(String host, String serviceId, String checkId) throws InterruptedException {
+        for (ExternalRecord record : select(hosts.recordsOf(host), serviceId, checkId))
+            await(hosts.remove(host, record));
+        flush();
+    }
+
+    /** Returns the records to remove, in an order in which nothing is seen without its checks. */
+    static List<ExternalRecord> select(List<ExternalRecord> records, String serviceId, String checkId) {
+        boolean isWholeHost = serviceId.isEmpty() && checkId.isEmpty();
+        Set<String> checkIds = new HashSet<>();
+        if (serviceId.isEmpty()) checkIds.add(checkId);
+        else
+            for (ExternalRecord record : records)
+                if (record instanceof OfCheck check && check.serviceId().equals(serviceId))
+                    checkIds.add(check.check().id());
+        return records.stream()
+                .filter(record -> isWholeHost
+                        || switch (record) {
+                            case OfHost host -> false;
+                            case OfService service -> service.service().id().equals(serviceId);
+                            case OfCheck check ->
+                                checkIds.contains(check.check().id());
+                            case OfResult result -> checkIds.contains(result.checkId());
+                        })
+                .sorted(Comparator.comparingInt(record -> switch (record) {
+                    case OfHost host -> 0;
+                    case OfService service -> 1;
+                    case OfCheck check -> 2;
+                    case OfResult result -> 3;
+                }))
+                .toList();
+    }
+
+    private void flush() throws InterruptedException {
+        if (isDurable) await(node.state().flush());
+    }
+
+    private static void await(CompletableFuture<Void> write) throws InterruptedException {
+        try {
+            write.get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            throw new HttpException(
+                    500,
+                    "the change may be incomplete: "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage());
+        } catch (TimeoutException e) {
+            throw new HttpException(
+                    503, "the change may be incomplete: replication or the disk cannot keep up; try again");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.grapevine.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.grapevine.Grapevine;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.xbill.DNS.Type;
+
+class ExternalServicesIT {
+    private static final String REGISTER = "/v1/catalog/register";
+    private static final String DEREGISTER = "/v1/catalog/deregister";
+
+    @RegisterExtension
+    final TestAgents agents = new TestAgents();
+
+    @Test
+    void everyAgentListsAnExternalServiceUntilItIsDeregistered() throws Exception {
+        Agent a = agents.startReady("a", Map.of());
+        Agent b = agents.startReady("b", Map.of());
+        agents.put(a, REGISTER, """
+                {'Node': 'Rds/1', 'Address': '192.0.2.7', 'NodeMeta': {'kind': 'managed'}, 'TaggedAddresses': {'wan': '192.0.2.8'},
+                 'Service': {'ID': 'db-1', 'Service': 'db', 'Port': 5432},
+                 'Check': {'Name': 'replica', 'Status': 'warning', 'ServiceID': 'db-1', 'Definition': {'Interval': '0s', 'HTTP': ''}}}""");
+        assertThat(agents.get(a, "/v1/health/service/db").body())
+                .contains("Rds/1", "managed", "192.0.2.8", "warning")
+                .doesNotContain("serfHealth");
+        agents.awaitBody(b, "/v1/health/service/DB", "replica");
+        assertThat(TestAgents.dns(b, "db.service.consul.", Type.A).toString()).contains("192.0.2.7");
+
+        agents.put(b, REGISTER, "{'Node': 'rds/1', 'SkipNodeUpdate': true, 'Service': {'Service': 'cache'}}");
+        agents.put(b, DEREGISTER, "{'Node': 'rds/1', 'CheckID': 'replica'}");
+        agents.awaitBody(a, "/v1/health/service/db?passing", "192.0.2.7");
+        agents.put(a, DEREGISTER, "{'Node': 'rds/1', 'ServiceID': 'db-1'}");
+        agents.awaitBody(b, "/v1/catalog/services", "{\"cache\":[]}");
+        agents.put(b, DEREGISTER, "{'Node': 'rds/1'}");
+        agents.awaitWithout(a, "/v1/catalog/nodes", "Rds");
+        agents.awaitBody(a, "/v1/catalog/services", "{}");
+    }
+
+    @Test
+    void rejectsWithAReasonAndChangesNothing() throws Exception {
+        Agent a = agents.startReady("a", Map.of("checks.scripts", true));
+        Map<String, String> reasons = Map.of(
+                "'Node': 'A', 'Address': 'x'", "is a member",
+                "'Node': 'x'", "Address",
+                "'Node': 'x', 'Address': 'x', 'Datacenter': 'far'", "datacenter",
+                "'Node': 'x', 'Address': 'x', 'Check': {'Name': 'c', 'ServiceID': 'db'}", "names no service",
+                "'Node': 'x', 'Address': 'x', 'Check': {'Name': 'c', 'Definition': {'ScriptArgs': ['true']}}",
+                        "script");
+        for (String fields : reasons.keySet())
+            assertThat(agents.send(a, "PUT", REGISTER, "{" + fields.replace('\'', '"') + "}")
+                            .body())
+                    .contains(reasons.get(fields));
+        assertThat(agents.get(a, "/v1/catalog/nodes").body()).doesNotContain("\"x\"");
+    }
+
+    @Test
+    void survivesACrashAndIsDeregisteredIfItStaysCritical(@TempDir Path directory) throws Exception {
+        Map<String, Object> settings =
+                Map.of("data-directory", directory.toString(), "checks.min-deregister-after", "0s");
+        Agent a = agents.startReady("a", settings);
+        agents.put(a, REGISTER, "{'Node': 'rds', 'Address': 'rds.example', 'Service': {'Service': 'db'}}");
+        a.node().kill();
+        a.close();
+        Agent restarted = agents.startReady("a", settings);
+        agents.awaitBody(restarted, "/v1/catalog/service/db", "rds.example");
+        agents.put(restarted, REGISTER, """
+                {'Node': 'rds', 'SkipNodeUpdate': true, 'Check': {'Name': 'port', 'ServiceID': 'db',
+                 'Definition': {'TCP': '127.0.0.1:1', 'Interval': '1s', 'DeregisterCriticalServiceAfter': '1ms'}}}""");
+        agents.awaitBody(restarted, "/v1/catalog/services", "{}");
+    }
+
+    @Test
+    void anotherAgentTakesOverTheChecksOfOneThatDies() throws Exception {
+        AtomicInteger status = new AtomicInteger(200);
+        HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        server.createContext("/", exchange -> exchange.sendResponseHeaders(status.get(), -1));
+        server.start();
+        Agent a = agents.startReady("a", Map.of());
+        Agent b = agents.startReady("b", Map.of());
+        try (Grapevine library =
+                Grapevine.start("library", "127.0.0.1:" + a.node().port())) {
+            library.awaitMembers(3, TestAgents.TIMEOUT);
+            String checks = IntStream.range(0, 16)
+                    .mapToObj(i -> "{'Name': 'c%d', 'Definition': {'HTTP': 'http://127.0.0.1:%d/', 'Interval': '1s'}}"
+                            .formatted(i, server.getAddress().getPort()))
+                    .collect(Collectors.joining(","));
+            agents.put(a, REGISTER, "{'Node': 'rds', 'Address': '192.0.2.7', 'Checks': [" + checks + "]}");
+            agents.awaitWithout(a, "/v1/health/node/rds", "critical");
+            agents.awaitBody(b, "/v1/health/node/rds", "HTTP 200");
+            b.node().kill();
+            status.set(503);
+            agents.awaitWithout(a, "/v1/health/node/rds", "passing");
+            assertThat(agents.get(a, "/v1/health/node/rds").body()).contains("HTTP 503");
+        } finally {
+            server.stop(0);
+        }
+    }
+}
