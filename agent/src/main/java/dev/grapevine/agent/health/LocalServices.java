@@ -106,8 +106,13 @@ public final class LocalServices implements AutoCloseable {
         for (Journal.Entry entry : saved) {
             CheckDefinition check = entry.check();
             if (check == null || inventory.check(check.id()) != null) continue;
-            if (check.serviceId().equals(NODE) || inventory.service(check.serviceId()) != null)
+            if (!check.serviceId().equals(NODE) && inventory.service(check.serviceId()) == null) continue;
+            try {
                 inventory.putCheck(check, false, entry.status());
+            } catch (RuntimeException e) {
+                LOG.warn("skipping the persisted check {} and its service: {}", check.id(), e.getMessage());
+                if (!check.serviceId().equals(NODE)) inventory.removeService(check.serviceId()); // it would pass
+            }
         }
     }
 
@@ -285,14 +290,16 @@ public final class LocalServices implements AutoCloseable {
 
     @Override
     public void close() {
-        synchronized (this) {
-            isClosed = true;
-            if (isStarted) {
-                inventory.checks().forEach(inventory::save); // the latest results, which bridge a quick restart
-                inventory.commit();
-            }
-        }
-        sync();
+        if (stop()) sync();
         runner.close();
+    }
+
+    /** Returns whether there is a state to persist; after a failed start, the file must stay as it is. */
+    private synchronized boolean stop() {
+        isClosed = true;
+        if (!isStarted) return false;
+        inventory.checks().forEach(inventory::save); // the latest results, which bridge a quick restart
+        inventory.commit();
+        return true;
     }
 }
