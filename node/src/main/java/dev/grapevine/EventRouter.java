@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.core.Event;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.runtime.MachineObserver;
@@ -26,6 +27,7 @@ final class EventRouter implements MachineObserver {
     private volatile long version;
     private volatile int live;
     private volatile long generation;
+    private boolean hasMembershipChanged; // since the last afterInput; used on the event loop only
 
     /** @param store receives every event synchronously on the event loop, even without listeners */
     EventRouter(
@@ -60,6 +62,8 @@ final class EventRouter implements MachineObserver {
 
     @Override
     public boolean wants(Event event) {
+        // First, or a quick listener would read a member list that is older than its event.
+        if (event instanceof MemberChanged) publishMembership();
         if (store != null) store.accept(event);
         health.onEvent(event);
         if (logger != null) logger.onEvent(event);
@@ -72,8 +76,6 @@ final class EventRouter implements MachineObserver {
 
     @Override
     public boolean afterInput() {
-        long now = machine.membership().version();
-        int alive = machine.membership().liveMembers();
         long current = machine.membership().self().generation();
         if (current != generation) generation = current;
         health.afterInput();
@@ -81,10 +83,19 @@ final class EventRouter implements MachineObserver {
             logger.onPaths(health.degradedPaths());
             logger.afterInput();
         }
-        if (now == version && alive == live) return false;
+        publishMembership();
+        boolean changed = hasMembershipChanged;
+        hasMembershipChanged = false;
+        return changed;
+    }
+
+    private void publishMembership() {
+        long now = machine.membership().version();
+        int alive = machine.membership().liveMembers();
+        if (now == version && alive == live) return;
         version = now;
         live = alive;
-        return true;
+        hasMembershipChanged = true;
     }
 
     HealthMonitor health() {
