@@ -1,0 +1,62 @@
+package dev.grapevine.system.consul;
+
+import dev.grapevine.system.Prerequisites;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+
+/** {@code consul agent -dev} on free loopback ports. */
+final class RealConsul implements AutoCloseable {
+    private static final int ATTEMPTS = 3; // another process may take a port between its choice and its use
+
+    private final Process process;
+    private final Side side;
+
+    private RealConsul(Process process, Side side) {
+        this.process = process;
+        this.side = side;
+    }
+
+    static RealConsul start(Path directory) throws IOException, InterruptedException {
+        String program = Prerequisites.condaProgram("consul");
+        Path log = directory.resolve("consul.log");
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            Side side = new Side(freePort(), freePort(), directory);
+            String settings = """
+                    ports { http = %d, dns = %d, server = %d, serf_lan = %d, serf_wan = %d, grpc = -1 }
+                    performance { leave_drain_time = "1ms" }
+                    node_meta { rack = "r1" }
+                    disable_update_check = true
+                    log_level = "info"
+                    """.formatted(side.httpPort, side.dnsPort, freePort(), freePort(), freePort());
+            Process process = new ProcessBuilder(program, "agent", "-dev", "-node=n1", "-hcl", settings)
+                    .redirectErrorStream(true)
+                    .redirectOutput(log.toFile())
+                    .start();
+            RealConsul consul = new RealConsul(process, side);
+            Callable<Boolean> runs = () -> Files.readString(log).contains("Consul agent running");
+            if (Side.becomes(Duration.ofMinutes(1), () -> !process.isAlive() || runs.call()) && process.isAlive()) return consul;
+            consul.close();
+        }
+        throw new IOException("Consul did not start:\n" + Files.readString(log));
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    Side side() {
+        return side;
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}
