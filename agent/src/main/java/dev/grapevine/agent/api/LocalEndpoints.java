@@ -62,15 +62,11 @@ final class LocalEndpoints {
 
     Response checks(Request request) {
         Map<String, CheckStatus> checks = new TreeMap<>();
-        for (Check check : hostChecks()) checks.put(check.id(), CheckStatus.of(host, null, check, 0, 0));
+        for (Check check : local.nodeChecks()) checks.put(check.id(), CheckStatus.of(host, null, check, 0, 0));
         for (Service service : local.all())
             for (Check check : service.checks()) checks.put(check.id(), CheckStatus.of(host, service, check, 0, 0));
         checks.values().removeIf(Filter.of(request, CheckStatus.class).negate());
         return Consul.json(checks);
-    }
-
-    private List<Check> hostChecks() {
-        return local.nodeChecks();
     }
 
     Response healthById(Request request) {
@@ -104,7 +100,7 @@ final class LocalEndpoints {
 
     private ServiceHealth healthOf(Service service) {
         List<CheckStatus> checks = new ArrayList<>();
-        List<Check> ofHost = hostChecks();
+        List<Check> ofHost = local.nodeChecks();
         for (Check check : service.checks()) checks.add(CheckStatus.of(host, service, check, 0, 0));
         for (Check check : ofHost) checks.add(CheckStatus.of(host, null, check, 0, 0));
         boolean inMaintenance = checks.stream()

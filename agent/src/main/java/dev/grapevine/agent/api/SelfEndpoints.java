@@ -101,7 +101,7 @@ final class SelfEndpoints {
         long left = members.stream().filter(member -> member.status() == Status.LEFT).count();
         long down = members.stream().filter(member -> !member.isLive()).count();
         int checks = local.all().stream().mapToInt(service -> service.checks().size()).sum()
-                + node.services().nodeChecks(node.name()).size();
+                + local.nodeChecks().size();
         return Map.of(
                 "agent", Map.of("services", "" + local.all().size(), "checks", "" + checks),
                 "build", Map.of("version", CONSUL_VERSION, "revision", REVISION, "prerelease", ""),

@@ -8,8 +8,8 @@ import tools.jackson.databind.JsonNode;
 
 /** The fields of a response with their types, and its Consul headers. The agent may have more than Consul, but not fewer. */
 record Shape(Map<String, String> types) {
-    /** Maps whose keys are data of the one agent rather than fields. */
-    private static final Set<String> OPAQUE = Set.of("Meta", "NodeMeta", "DebugConfig", "Stats", "Labels");
+    /** Maps whose keys are data of the one agent rather than fields; and {@code Definition}, which has only zero values. */
+    private static final Set<String> OPAQUE = Set.of("Meta", "NodeMeta", "DebugConfig", "Stats", "Labels", "Tags", "Definition");
 
     static Shape of(Side.Reply reply) {
         Map<String, String> types = new TreeMap<>();
