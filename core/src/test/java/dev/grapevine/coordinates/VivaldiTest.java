@@ -164,6 +164,9 @@ class VivaldiTest {
         ProtocolNet.Reply reply = net.submit(0, new CoordinateCommand.RoundTrip("n5", "n6"));
         net.run(100_000_000);
         assertThat((long) reply.result()).isBetween(20_000_000L, 60_000_000L);
+        ProtocolNet.Reply located = net.submit(0, new CoordinateCommand.Locate("n5"));
+        net.run(100_000_000);
+        assertThat(located.result()).isInstanceOf(Coordinate.class).isNotEqualTo(Coordinate.origin());
         Member relay = Objects.requireNonNull(net.context(0).member("n5"));
         Member target = Objects.requireNonNull(net.context(0).member("n6"));
         assertThat(net.node(0).detourNanos(relay, target)).isBetween(40_000_000L, 120_000_000L);

@@ -33,7 +33,8 @@ class ConsulReadsIT {
     }
 
     private int index(Agent agent, String path) throws Exception {
-        return Integer.parseInt(agents.get(agent, path).headers().firstValue("X-Consul-Index").orElseThrow());
+        return Integer.parseInt(
+                agents.get(agent, path).headers().firstValue("X-Consul-Index").orElseThrow());
     }
 
     @Test
@@ -43,13 +44,25 @@ class ConsulReadsIT {
         assertThat(status(a, "GET", "/v1/agent/self?token=wrong")).isEqualTo(403);
         for (String path : List.of("/", "/v1/agent/self", "/v1/state"))
             assertThat(status(a, "GET", path + "?token=reader")).as(path).isEqualTo(200);
-        for (String request : List.of("PUT /v1/kv/x", "DELETE /v1/kv/x", "POST /v1/topics/t", "PUT /v1/agent/leave", "GET /v1/operator/keyring", "GET /v1/operator/keyring/")) {
+        for (String request : List.of(
+                "PUT /v1/kv/x",
+                "DELETE /v1/kv/x",
+                "POST /v1/topics/t",
+                "PUT /v1/agent/leave",
+                "GET /v1/operator/keyring",
+                "GET /v1/operator/keyring/")) {
             String[] methodAndPath = request.split(" ", 2);
-            assertThat(status(a, methodAndPath[0], methodAndPath[1] + "?token=reader")).as(request).isEqualTo(403);
+            assertThat(status(a, methodAndPath[0], methodAndPath[1] + "?token=reader"))
+                    .as(request)
+                    .isEqualTo(403);
         }
         assertThat(status(a, "GET", "/v1/agent/force-leave/a?token=reader")).isEqualTo(405);
-        assertThat(Settings.of(Map.of("http.read-token", "reader"), null, Map.of()).sources().toString()).doesNotContain("reader");
-        assertThatThrownBy(() -> agents.start("b", Map.of("http.read-token", "reader"))).hasMessageContaining("http.token");
+        assertThat(Settings.of(Map.of("http.read-token", "reader"), null, Map.of())
+                        .sources()
+                        .toString())
+                .doesNotContain("reader");
+        assertThatThrownBy(() -> agents.start("b", Map.of("http.read-token", "reader")))
+                .hasMessageContaining("http.token");
     }
 
     @Test
@@ -83,7 +96,8 @@ class ConsulReadsIT {
         Agent a = agents.startReady("a", Map.of());
         Agent b = agents.startReady("b", Map.of());
         try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
-            Future<HttpResponse<String>> waiting = thread.submit(() -> agents.get(a, "/v1/kv/app/co?recurse&index=" + Integer.MAX_VALUE));
+            Future<HttpResponse<String>> waiting =
+                    thread.submit(() -> agents.get(a, "/v1/kv/app/co?recurse&index=" + Integer.MAX_VALUE));
             await().atMost(Duration.ofSeconds(30)).until(() -> {
                 agents.put(b, "/v1/kv/app/config/color", UUID.randomUUID().toString());
                 return waiting.isDone();
@@ -96,15 +110,21 @@ class ConsulReadsIT {
     void theOwnZoneIsPreferredWhileItHasAUsableInstance() throws Exception {
         Agent a = agents.startReady("a", Map.of("tags.zone", "east", "http.prefer-zone", true));
         Agent b = agents.startReady("b", Map.of("tags.zone", "west"));
-        agents.put(a, "/v1/agent/service/register", "{'Name': 'web', 'ID': 'web-east', 'Check': {'TTL': '1h', 'Status': 'passing'}}");
+        agents.put(
+                a,
+                "/v1/agent/service/register",
+                "{'Name': 'web', 'ID': 'web-east', 'Check': {'TTL': '1h', 'Status': 'passing'}}");
         agents.put(b, "/v1/agent/service/register", "{'Name': 'web', 'ID': 'web-west', 'Tags': ['v2']}");
         for (String path : List.of("/v1/health/service/web", "/v1/catalog/service/web")) {
             for (Agent agent : List.of(a, b))
-                for (String id : List.of("web-east", "web-west")) agents.awaitBody(agent, path + "?prefer-zone=false", id);
+                for (String id : List.of("web-east", "web-west"))
+                    agents.awaitBody(agent, path + "?prefer-zone=false", id);
             assertThat(agents.get(a, path).body()).contains("web-east").doesNotContain("web-west");
             assertThat(agents.get(a, path + "?tag=v2").body()).contains("web-west");
             assertThat(agents.get(b, path).body()).contains("web-east", "web-west");
-            assertThat(agents.get(b, path + "?prefer-zone").body()).contains("web-west").doesNotContain("web-east");
+            assertThat(agents.get(b, path + "?prefer-zone").body())
+                    .contains("web-west")
+                    .doesNotContain("web-east");
         }
         agents.put(a, "/v1/agent/check/fail/service:web-east", "");
         agents.awaitBody(a, "/v1/health/service/web?passing", "web-west");
@@ -115,7 +135,8 @@ class ConsulReadsIT {
         Agent a = agents.startReady("a", Map.of());
         Agent b = agents.startReady("b", Map.of());
         agents.awaitBody(a, "/v1/coordinate/nodes", "\"Node\":\"b\"");
-        assertThat(JSON.readTree(agents.get(a, "/v1/coordinate/node/B").body()).at("/0/Coord/Vec")).hasSize(8);
+        assertThat(JSON.readTree(agents.get(a, "/v1/coordinate/node/B").body()).at("/0/Coord/Vec"))
+                .hasSize(8);
 
         await().atMost(TestAgents.TIMEOUT).until(() -> {
             agents.put(a, "/v1/event/fire/only-b?node=b", "");
@@ -131,7 +152,9 @@ class ConsulReadsIT {
         JsonNode self = JSON.readTree(agents.get(a, "/v1/agent/self").body());
         assertThat(self.at("/Config/Version").asString()).isEqualTo("1.8.0");
         assertThat(self.at("/DebugConfig/DNSPort").asInt()).isEqualTo(a.dnsPort());
-        assertThat(JSON.readTree(agents.get(a, "/v1/agent/metrics").body()).path("Timestamp").asString())
+        assertThat(JSON.readTree(agents.get(a, "/v1/agent/metrics").body())
+                        .path("Timestamp")
+                        .asString())
                 .matches("\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d \\+0000 UTC");
     }
 }

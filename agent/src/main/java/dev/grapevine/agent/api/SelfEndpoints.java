@@ -37,8 +37,7 @@ final class SelfEndpoints {
             Map<String, Map<String, String>> stats,
             Map<String, String> meta) {}
 
-    private record Build(
-            @JsonProperty("SHA") String sha, String humanVersion) {}
+    private record Build(@JsonProperty("SHA") String sha, String humanVersion) {}
 
     /** A member as Serf describes it; {@code status} is 1 for alive, 3 for left and 4 for failed. */
     record AgentMember(
@@ -70,9 +69,15 @@ final class SelfEndpoints {
         Member self = node.member(node.name()).orElseThrow();
         var config = new Config(
                 datacenter, datacenter, node.name(), Consul.nodeId(node.name()), REVISION, false, CONSUL_VERSION);
-        var coordinate = CoordinateEndpoints.Coord.of(node.coordinate(node.name()).join());
+        var coordinate =
+                CoordinateEndpoints.Coord.of(node.coordinate(node.name()).join());
         return Consul.json(new Self(
-                config, debugConfig(self), coordinate, member(self), stats(), self.tags().asMap()));
+                config,
+                debugConfig(self),
+                coordinate,
+                member(self),
+                stats(),
+                self.tags().asMap()));
     }
 
     /** Returns the settings that Nomad and client libraries look at; a port of -1 is disabled. */
@@ -98,9 +103,13 @@ final class SelfEndpoints {
         Map<String, String> own = new TreeMap<>(Map.of("version", Version.current()));
         node.metrics().forEach((name, value) -> own.put(name, value.toString()));
         List<Member> members = node.members();
-        long left = members.stream().filter(member -> member.status() == Status.LEFT).count();
+        long left = members.stream()
+                .filter(member -> member.status() == Status.LEFT)
+                .count();
         long down = members.stream().filter(member -> !member.isLive()).count();
-        int checks = local.all().stream().mapToInt(service -> service.checks().size()).sum()
+        int checks = local.all().stream()
+                        .mapToInt(service -> service.checks().size())
+                        .sum()
                 + local.nodeChecks().size();
         return Map.of(
                 "agent", Map.of("services", "" + local.all().size(), "checks", "" + checks),

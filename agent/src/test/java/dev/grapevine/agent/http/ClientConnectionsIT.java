@@ -32,7 +32,13 @@ class ClientConnectionsIT {
                 waiting.decrementAndGet();
             }
         });
-        return new ApiServer(new InetSocketAddress("127.0.0.1", 0), null, new AuthFilter(null, Set.of()), List.of(wait), connectionsPerClient, timeouts);
+        return new ApiServer(
+                new InetSocketAddress("127.0.0.1", 0),
+                null,
+                new AuthFilter(null, Set.of()),
+                List.of(wait),
+                connectionsPerClient,
+                timeouts);
     }
 
     private static Socket connect(ApiServer server) throws IOException {
@@ -42,13 +48,17 @@ class ClientConnectionsIT {
     }
 
     private static Socket send(Socket socket, long millis) throws IOException {
-        socket.getOutputStream().write(("GET /wait/" + millis + " HTTP/1.1\r\nHost: localhost\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+        socket.getOutputStream()
+                .write(("GET /wait/" + millis + " HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                        .getBytes(StandardCharsets.US_ASCII));
         return socket;
     }
 
     private static String head(Socket socket) throws IOException {
         StringBuilder head = new StringBuilder();
-        for (int next; head.indexOf("\r\n\r\n") < 0 && (next = socket.getInputStream().read()) >= 0; ) head.append((char) next);
+        for (int next;
+                head.indexOf("\r\n\r\n") < 0 && (next = socket.getInputStream().read()) >= 0; )
+            head.append((char) next);
         return head.toString();
     }
 

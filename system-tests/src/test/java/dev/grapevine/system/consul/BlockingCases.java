@@ -21,9 +21,13 @@ final class BlockingCases {
         side.observe("an index that is too low is held", isHeld(side, WEB + "?index=1", Side.PATIENCE));
         side.register("later", "");
         side.settled(WEB);
-        side.observe("the service list's index is held for one service", isHeld(side, WEB + "?index=" + side.get("catalog/services").index(), BRIEFLY));
+        side.observe(
+                "the service list's index is held for one service",
+                isHeld(side, WEB + "?index=" + side.get("catalog/services").index(), BRIEFLY));
         side.put("kv/a/c", "y");
-        side.observe("a prefix's index is held for one key", isHeld(side, "kv/a/b?index=" + side.get("kv/a?recurse").index(), BRIEFLY));
+        side.observe(
+                "a prefix's index is held for one key",
+                isHeld(side, "kv/a/b?index=" + side.get("kv/a?recurse").index(), BRIEFLY));
         String hash = side.get("agent/service/web-1").headers().get("x-consul-contenthash");
         side.observe("the current hash is held", isHeld(side, "agent/service/web-1?hash=" + hash, BRIEFLY));
         side.observe("another hash is held", isHeld(side, "agent/service/web-1?hash=0", Side.PATIENCE));
@@ -40,10 +44,25 @@ final class BlockingCases {
         moves(side, "an equal value", "kv/a/b", BRIEFLY, () -> side.put("kv/a/b", "x"));
         moves(side, "a key elsewhere", "kv/missing/?recurse", BRIEFLY, () -> side.put("kv/zzz", "2"));
         moves(side, "a deleted key", "kv/a/?recurse", Side.PATIENCE, () -> side.send("DELETE", "kv/a/c", "", ""));
-        moves(side, "a second instance", "catalog/services", BRIEFLY, () -> side.register("db", "'ID': 'db-2', 'Port': 2"));
+        moves(
+                side,
+                "a second instance",
+                "catalog/services",
+                BRIEFLY,
+                () -> side.register("db", "'ID': 'db-2', 'Port': 2"));
         moves(side, "its removal", "catalog/services", BRIEFLY, () -> side.put("agent/service/deregister/db-2", ""));
-        moves(side, "a check's change", "catalog/service/web", BRIEFLY, () -> side.put("agent/check/warn/service:web-3", ""));
-        moves(side, "a check's change", "health/state/any", Side.PATIENCE, () -> side.put("agent/check/fail/service:web-3", ""));
+        moves(
+                side,
+                "a check's change",
+                "catalog/service/web",
+                BRIEFLY,
+                () -> side.put("agent/check/warn/service:web-3", ""));
+        moves(
+                side,
+                "a check's change",
+                "health/state/any",
+                Side.PATIENCE,
+                () -> side.put("agent/check/fail/service:web-3", ""));
         moves(side, "node maintenance", WEB, Side.PATIENCE, () -> side.put("agent/maintenance?enable=true", ""));
     }
 
@@ -53,10 +72,13 @@ final class BlockingCases {
         return System.nanoTime() - start >= wait.toNanos();
     }
 
-    private static void moves(Side side, String cause, String path, Duration wait, Callable<Side.Reply> change) throws Exception {
+    private static void moves(Side side, String cause, String path, Duration wait, Callable<Side.Reply> change)
+            throws Exception {
         String before = side.get(path).index();
         change.call();
-        String after = side.get(path + (path.contains("?") ? "&" : "?") + "index=" + before + "&wait=" + wait.toSeconds() + "s").index();
+        String after = side.get(
+                        path + (path.contains("?") ? "&" : "?") + "index=" + before + "&wait=" + wait.toSeconds() + "s")
+                .index();
         side.observe(cause + " moves the index of " + path, !after.equals(before));
     }
 }

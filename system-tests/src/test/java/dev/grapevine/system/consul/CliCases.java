@@ -27,13 +27,15 @@ final class CliCases {
     static void run(Side side) throws Exception {
         CliCases cases = new CliCases(side);
         cases.watches();
+        cases.monitor();
         cases.commands();
     }
 
     private void commands() throws Exception {
         Files.writeString(side.directory.resolve("service.json"), """
                 {"service": {"name": "filed", "port": 81, "check": {"http": "http://127.0.0.1:1/", "interval": "10s"}}}""");
-        Files.writeString(side.directory.resolve("kv.json"), "[{\"key\": \"imported\", \"flags\": 0, \"value\": \"eA==\"}]");
+        Files.writeString(
+                side.directory.resolve("kv.json"), "[{\"key\": \"imported\", \"flags\": 0, \"value\": \"eA==\"}]");
         for (String line : """
                 members; members -detailed; info; catalog datacenters; catalog nodes; catalog services -node n1 -tags
                 services register -name=cli -port=80 -tag=a; services register service.json; services deregister -id=cli
@@ -44,26 +46,62 @@ final class CliCases {
             Path output = side.directory.resolve("output");
             Process process = start(Side.words(line), output);
             try {
-                Object exit = process.waitFor(Side.PATIENCE.toSeconds(), TimeUnit.SECONDS) ? process.exitValue() : "none";
+                Object exit =
+                        process.waitFor(Side.PATIENCE.toSeconds(), TimeUnit.SECONDS) ? process.exitValue() : "none";
                 boolean exact = line.matches("(kv|maint)\\b.*") && !line.contains("-cas");
-                side.observe("consul " + line, "exit " + exit + (exact ? ": " + Files.readString(output).strip().replaceAll("\\s+", " ") : ""));
+                side.observe(
+                        "consul " + line,
+                        "exit " + exit
+                                + (exact
+                                        ? ": "
+                                                + Files.readString(output)
+                                                        .strip()
+                                                        .replaceAll("\\s+", " ")
+                                        : ""));
             } finally {
                 process.destroyForcibly();
             }
         }
     }
 
+    private void monitor() throws IOException {
+        Path output = side.directory.resolve("monitor");
+        Process process = start(List.of("monitor", "-log-level=debug"), output);
+        try {
+            await().atMost(Side.PATIENCE)
+                    .until(() -> side.get("agent/checks").status() == 200 && Files.size(output) > 0);
+            side.observe("consul monitor is rejected", Files.readString(output).startsWith("Error"));
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
     private void watches() throws Exception {
         side.observe("watch key", sizes(watch("-type=key -key=a/b", List.of(() -> side.put("kv/a/b", "y")))));
-        side.observe("watch keyprefix, after a key elsewhere and one inside", sizes(watch("-type=keyprefix -prefix=a/", List.of(() -> {
-            side.put("kv/zzz", "1");
-            return side.put("kv/a/c", "1");
-        }))));
-        side.observe("watch service", sizes(watch("-type=service -service=web -passingonly=true", List.of(() -> side.put("agent/check/pass/service:web-3", "")))));
-        side.observe("watch checks", sizes(watch("-type=checks -service=web", List.of(() -> side.put("agent/check/fail/service:web-3", "")))));
+        side.observe(
+                "watch keyprefix, after a key elsewhere and one inside",
+                sizes(watch("-type=keyprefix -prefix=a/", List.of(() -> {
+                    side.put("kv/zzz", "1");
+                    return side.put("kv/a/c", "1");
+                }))));
+        side.observe(
+                "watch service",
+                sizes(watch(
+                        "-type=service -service=web -passingonly=true",
+                        List.of(() -> side.put("agent/check/pass/service:web-3", "")))));
+        side.observe(
+                "watch checks",
+                sizes(watch(
+                        "-type=checks -service=web", List.of(() -> side.put("agent/check/fail/service:web-3", "")))));
         side.observe("watch nodes", sizes(watch("-type=nodes", List.of())));
-        List<Callable<?>> events = Stream.of("v1", "v2", "v3").<Callable<?>>map(payload -> () -> side.put("event/fire/roll", payload)).toList();
-        side.observe("watch event", watch("-type=event -name=roll", events).stream().map(run -> Side.each(run, "Payload")).toList());
+        List<Callable<?>> events = Stream.of("v1", "v2", "v3")
+                .<Callable<?>>map(payload -> () -> side.put("event/fire/roll", payload))
+                .toList();
+        side.observe(
+                "watch event",
+                watch("-type=event -name=roll", events).stream()
+                        .map(run -> Side.each(run, "Payload"))
+                        .toList());
     }
 
     /** Returns the input of each run of the handler: the first, and one for each change. */
@@ -75,13 +113,20 @@ final class CliCases {
         try {
             for (int i = 0; i <= changes.size(); i++) {
                 int runs = i + 1;
-                await().atMost(Side.PATIENCE).until(() -> Files.readString(handled).chars().filter(c -> c == '\n').count() >= runs);
+                await().atMost(Side.PATIENCE)
+                        .until(() -> Files.readString(handled)
+                                        .chars()
+                                        .filter(c -> c == '\n')
+                                        .count()
+                                >= runs);
                 if (i < changes.size()) changes.get(i).call();
             }
         } finally {
             process.destroyForcibly().onExit().join();
         }
-        return Files.readAllLines(handled).stream().map(new JsonMapper()::readTree).toList();
+        return Files.readAllLines(handled).stream()
+                .map(new JsonMapper()::readTree)
+                .toList();
     }
 
     private static List<Integer> sizes(List<JsonNode> runs) {
@@ -89,7 +134,8 @@ final class CliCases {
     }
 
     private Process start(List<String> arguments, Path output) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of(program), arguments.stream()).toList())
+        ProcessBuilder builder = new ProcessBuilder(
+                        Stream.concat(Stream.of(program), arguments.stream()).toList())
                 .directory(side.directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());

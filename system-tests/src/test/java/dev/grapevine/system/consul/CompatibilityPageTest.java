@@ -17,6 +17,8 @@ class CompatibilityPageTest {
         assertThat(page).contains(MARKER);
         String expected = page.substring(0, page.indexOf(MARKER)) + MARKER + Differences.markdown();
         if (Boolean.getBoolean("update")) Files.writeString(PAGE, expected);
-        assertThat(Files.readString(PAGE)).as("run this test with -Dupdate=true").isEqualTo(expected);
+        assertThat(Files.readString(PAGE))
+                .as("run this test with -Dupdate=true")
+                .isEqualTo(expected);
     }
 }

@@ -6,7 +6,6 @@ import dev.grapevine.agent.Agent;
 import dev.grapevine.agent.Settings;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
@@ -41,20 +40,36 @@ class ConsulDifferentialIT {
 
     private static void compare(Area area, Path directory) throws Exception {
         Settings settings = Settings.of(
-                Map.of("name", "n1", "tags.rack", "r1", "bind", "127.0.0.1:0", "http.address", "127.0.0.1:0", "dns.address", "127.0.0.1:0",
-                        "key", Base64.getEncoder().encodeToString(new byte[32])),
+                Map.of(
+                        "name",
+                        "n1",
+                        "tags.rack",
+                        "r1",
+                        "bind",
+                        "127.0.0.1:0",
+                        "http.address",
+                        "127.0.0.1:0",
+                        "dns.address",
+                        "127.0.0.1:0",
+                        "key",
+                        RealConsul.KEY),
                 null,
                 Map.of());
         try (ExecutorService threads = Executors.newCachedThreadPool();
                 RealConsul consul = RealConsul.start(Files.createDirectory(directory.resolve("consul")));
                 Agent agent = Agent.start(settings, () -> settings)) {
             Future<Map<String, Object>> theirs = threads.submit(() -> area.observe(consul.side()));
-            Map<String, Object> ours = area.observe(new Side(port(agent.addresses().http()), port(agent.addresses().dns()), directory));
+            Map<String, Object> ours = area.observe(new Side(
+                    port(agent.addresses().http()), port(agent.addresses().dns()), directory));
             List<Differences.Difference> found = Differences.between(theirs.get(), ours);
             List<Differences.Difference> listed = Differences.listed(area);
             assertThat(Stream.concat(
-                                    found.stream().filter(each -> !listed.contains(each)).map(each -> "not listed: " + each),
-                                    listed.stream().filter(each -> !found.contains(each)).map(each -> "gone: " + each))
+                                    found.stream()
+                                            .filter(each -> !listed.contains(each))
+                                            .map(each -> "not listed: " + each),
+                                    listed.stream()
+                                            .filter(each -> !found.contains(each))
+                                            .map(each -> "gone: " + each))
                             .collect(Collectors.joining("\n")))
                     .as("%s in %s", area, Differences.FILE)
                     .isEmpty();

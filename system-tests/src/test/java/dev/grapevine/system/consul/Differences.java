@@ -53,7 +53,8 @@ final class Differences {
             for (Config group : groups(area)) {
                 String reason = group.getString("reason");
                 for (Difference each : cases(group)) {
-                    text.append("| %s | %s | %s | %s |\n".formatted(code(each.title), code(each.consul), code(each.grapevine), reason));
+                    text.append("| %s | %s | %s | %s |\n"
+                            .formatted(code(each.title), code(each.consul), code(each.grapevine), reason));
                     reason = "as above";
                 }
             }

@@ -51,17 +51,33 @@ final class DnsCases {
                 0a000002.addr.consul/A consul.service.consul/A consul/NS service.consul/A web.query.consul/A example.com/A
                 2.0.0.10.in-addr.arpa/PTR 1.0.0.127.in-addr.arpa/PTR"""))
             side.observe(question.replace('/', ' '), brief(ask(side, question, Transport.UDP)));
-        side.observe("a service whose address is another service has addresses", addresses(ask(side, "chain.service.consul/A", Transport.UDP), Section.ANSWER) > 0);
+        side.observe(
+                "a service whose address is another service has addresses",
+                addresses(ask(side, "chain.service.consul/A", Transport.UDP), Section.ANSWER) > 0);
         boolean hidden = false;
-        for (int i = 0; i < 100; i++) hidden |= addresses(ask(side, "mixed.service.consul/A", Transport.UDP), Section.ANSWER) == 0;
+        for (int i = 0; i < 100; i++)
+            hidden |= addresses(ask(side, "mixed.service.consul/A", Transport.UDP), Section.ANSWER) == 0;
         side.observe("one instance with a host name sometimes hides two with addresses", hidden);
         for (String type : List.of("A", "SRV"))
             for (Transport transport : Transport.values()) {
                 Message reply = ask(side, "ten.service.consul/" + type, transport);
-                side.observe("ten instances, " + type + " by " + transport, reply.getSection(Section.ANSWER).size() + " answers, " + addresses(reply, Section.ADDITIONAL) + " additional" + (reply.getHeader().getFlag(Flags.TC) ? ", truncated" : ""));
+                side.observe(
+                        "ten instances, " + type + " by " + transport,
+                        reply.getSection(Section.ANSWER).size() + " answers, " + addresses(reply, Section.ADDITIONAL)
+                                + " additional" + (reply.getHeader().getFlag(Flags.TC) ? ", truncated" : ""));
             }
-        side.observe("flags", ask(side, "web.service.consul/A", Transport.UDP).getHeader().printFlags().strip());
-        side.observe("SRV target", ((SRVRecord) ask(side, "v1.web.service.consul/SRV", Transport.UDP).getSection(Section.ANSWER).getFirst()).getTarget());
+        side.observe(
+                "flags",
+                ask(side, "web.service.consul/A", Transport.UDP)
+                        .getHeader()
+                        .printFlags()
+                        .strip());
+        side.observe(
+                "SRV target",
+                ((SRVRecord) ask(side, "v1.web.service.consul/SRV", Transport.UDP)
+                                .getSection(Section.ANSWER)
+                                .getFirst())
+                        .getTarget());
     }
 
     private static void register(Side side, String name, String address) throws IOException {
@@ -69,24 +85,30 @@ final class DnsCases {
     }
 
     private static Message ask(Side side, String question, Transport transport) throws IOException {
-        SimpleResolver resolver = new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), side.dnsPort));
+        SimpleResolver resolver =
+                new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), side.dnsPort));
         resolver.setIgnoreTruncation(true);
         resolver.setTCP(transport == Transport.TCP);
         resolver.setEDNS(transport == Transport.EDNS ? 0 : -1, 4096, 0, List.of());
         String[] nameAndType = question.split("/", 2);
-        return resolver.send(Message.newQuery(Record.newRecord(Name.fromString(nameAndType[0] + "."), Type.value(nameAndType[1]), DClass.IN)));
+        return resolver.send(Message.newQuery(
+                Record.newRecord(Name.fromString(nameAndType[0] + "."), Type.value(nameAndType[1]), DClass.IN)));
     }
 
     private static long addresses(Message reply, int section) {
-        return reply.getSection(section).stream().filter(record -> record.getType() == Type.A).count();
+        return reply.getSection(section).stream()
+                .filter(record -> record.getType() == Type.A)
+                .count();
     }
 
     private static String brief(Message reply) {
         Stream<String> answers = reply.getSection(Section.ANSWER).stream()
-                .map(record -> Type.string(record.getType()) + " " + record.rdataToString().replace(".dc1.", "."))
+                .map(record -> Type.string(record.getType()) + " "
+                        + record.rdataToString().replace(".dc1.", "."))
                 .filter(text -> !text.contains("consul-network-segment"))
                 .sorted();
         boolean hasSoa = reply.getSection(Section.AUTHORITY).stream().anyMatch(record -> record.getType() == Type.SOA);
-        return Stream.concat(Stream.of(Rcode.string(reply.getRcode()) + (hasSoa ? " with SOA" : "")), answers).collect(Collectors.joining(", "));
+        return Stream.concat(Stream.of(Rcode.string(reply.getRcode()) + (hasSoa ? " with SOA" : "")), answers)
+                .collect(Collectors.joining(", "));
     }
 }

@@ -24,12 +24,15 @@ final class ReadCases {
             side.observe("fields of " + path, Shape.of(side.get(path)));
         }
         JsonNode service = side.get("agent/service/web-2").json();
-        for (String weight : List.of("Passing", "Warning")) side.observe("Weights." + weight, service.at("/Weights/" + weight));
+        for (String weight : List.of("Passing", "Warning"))
+            side.observe("Weights." + weight, service.at("/Weights/" + weight));
         side.observe("default tagged address", service.at("/TaggedAddresses/lan_ipv4/Address"));
         for (String field : List.of("Name", "Notes", "Output", "Type"))
             side.observe(field + " of a check", side.check("service:web-1").path(field));
         side.observe("node metadata", side.get("catalog/nodes").json().at("/0/Meta/rack"));
-        side.observe("the catalog has the service consul", side.get("catalog/services").json().has("consul"));
+        side.observe(
+                "the catalog has the service consul",
+                side.get("catalog/services").json().has("consul"));
         for (String path : Side.words("""
                 health/service/WEB health/service/web?tag=blue health/service/web?tag=Blue health/service/web?tag=v1&tag=Blue
                 health/service/web?passing health/service/web?passing=False health/service/web?passing=maybe
@@ -39,11 +42,20 @@ final class ReadCases {
                 health/service/web?consistent health/service/web?cached health/service/web?dc=dc1 health/service/web?dc=dc2
                 health/service/web?ns=other health/service/web/ health/service/ catalog/node/none catalog/node/N1
                 agent/health/service/id/web-2 agent/health/service/id/none agent/health/service/name/none agent/service/none
-                agent/members?wan=1""")) side.observe("GET " + path, side.get(path).summary());
-        side.observe("?pretty has line breaks", side.get("catalog/nodes?pretty").text().lines().count() > 3);
+                agent/members?wan=1"""))
+            side.observe("GET " + path, side.get(path).summary());
+        side.observe(
+                "?pretty has line breaks",
+                side.get("catalog/nodes?pretty").text().lines().count() > 3);
         for (String path : List.of("id/web-1", "id/web-2", "name/web"))
-            side.observe(path + " as text", side.get("agent/health/service/" + path + "?format=text").text());
-        for (String header : List.of("Host: consul:8500", "Host: consul.service.consul:8500", "Host: host.docker.internal:8500", "X-Consul-Token: any"))
+            side.observe(
+                    path + " as text",
+                    side.get("agent/health/service/" + path + "?format=text").text());
+        for (String header : List.of(
+                "Host: consul:8500",
+                "Host: consul.service.consul:8500",
+                "Host: host.docker.internal:8500",
+                "X-Consul-Token: any"))
             side.observe(header, side.send("GET", "agent/self", "", header).status());
         side.observeStatus("GET", "kv/a/b|c", "");
         side.observeStatus("GET", "catalog/services?filter=ServiceName==\"web\"", "");
@@ -70,10 +82,14 @@ final class ReadCases {
                 """.lines().toList()) {
             String[] pathAndFilters = line.split(": ", 2);
             for (String filter : pathAndFilters[1].split("; ", -1))
-                side.observe(pathAndFilters[0] + "?filter=" + filter, filtered(side, pathAndFilters[0], filter).summary());
+                side.observe(
+                        pathAndFilters[0] + "?filter=" + filter,
+                        filtered(side, pathAndFilters[0], filter).summary());
         }
         for (String path : List.of("catalog/node/n1", "catalog/node-services/n1"))
-            side.observe(path + " has only the service with Port == 8002", filtered(side, path, "Port == 8002").json().path("Services").size() == 1);
+            side.observe(
+                    path + " has only the service with Port == 8002",
+                    filtered(side, path, "Port == 8002").json().path("Services").size() == 1);
     }
 
     private static Side.Reply filtered(Side side, String path, String filter) throws IOException {
@@ -85,10 +101,11 @@ final class ReadCases {
                 agent/host coordinate/nodes coordinate/node/none coordinate/datacenters query session/list acl/tokens
                 operator/raft/configuration operator/autopilot/configuration operator/keyring snapshot config/service-defaults
                 connect/ca/roots health/connect/web catalog/connect/web internal/ui/nodes internal/ui/services unknown
-                agent/join/127.0.0.1:1 agent/force-leave/n1 agent/check/pass/service:web-1 event/fire/x"""))
-            side.observeStatus("GET", path, "");
-        for (String method : List.of("PUT", "POST", "DELETE", "HEAD", "OPTIONS")) side.observeStatus(method, "agent/self", "");
-        for (String path : List.of("kv/a/b", "agent/service/register", "agent/service/deregister/web-1", "event/fire/x"))
+                agent/join/127.0.0.1:1 agent/force-leave/n1 agent/check/pass/service:web-1 event/fire/x""")) side.observeStatus("GET", path, "");
+        for (String method : List.of("PUT", "POST", "DELETE", "HEAD", "OPTIONS"))
+            side.observeStatus(method, "agent/self", "");
+        for (String path :
+                List.of("kv/a/b", "agent/service/register", "agent/service/deregister/web-1", "event/fire/x"))
             side.observeStatus("POST", path, "");
         side.observeStatus("PUT", "session/create", "");
         side.observeStatus("PUT", "txn", "[{'KV': {'Verb': 'get', 'Key': 'a/b'}}]");

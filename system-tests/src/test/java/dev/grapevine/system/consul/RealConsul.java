@@ -7,10 +7,13 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.concurrent.Callable;
 
 /** {@code consul agent -dev} on free loopback ports. */
 final class RealConsul implements AutoCloseable {
+    static final String KEY = Base64.getEncoder().encodeToString(new byte[32]);
+
     private static final int ATTEMPTS = 3; // another process may take a port between its choice and its use
 
     private final Process process;
@@ -30,16 +33,18 @@ final class RealConsul implements AutoCloseable {
                     ports { http = %d, dns = %d, server = %d, serf_lan = %d, serf_wan = %d, grpc = -1 }
                     performance { leave_drain_time = "1ms" }
                     node_meta { rack = "r1" }
+                    encrypt = "%s"
                     disable_update_check = true
                     log_level = "info"
-                    """.formatted(side.httpPort, side.dnsPort, freePort(), freePort(), freePort());
+                    """.formatted(side.httpPort, side.dnsPort, freePort(), freePort(), freePort(), KEY);
             Process process = new ProcessBuilder(program, "agent", "-dev", "-node=n1", "-hcl", settings)
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile())
                     .start();
             RealConsul consul = new RealConsul(process, side);
             Callable<Boolean> runs = () -> Files.readString(log).contains("Consul agent running");
-            if (Side.becomes(Duration.ofMinutes(1), () -> !process.isAlive() || runs.call()) && process.isAlive()) return consul;
+            if (Side.becomes(Duration.ofMinutes(1), () -> !process.isAlive() || runs.call()) && process.isAlive())
+                return consul;
             consul.close();
         }
         throw new IOException("Consul did not start:\n" + Files.readString(log));

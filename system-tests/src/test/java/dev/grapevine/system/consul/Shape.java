@@ -9,7 +9,8 @@ import tools.jackson.databind.JsonNode;
 /** The fields of a response with their types, and its Consul headers. The agent may have more than Consul, but not fewer. */
 record Shape(Map<String, String> types) {
     /** Maps whose keys are data of the one agent rather than fields; and {@code Definition}, which has only zero values. */
-    private static final Set<String> OPAQUE = Set.of("Meta", "NodeMeta", "DebugConfig", "Stats", "Labels", "Tags", "Definition");
+    private static final Set<String> OPAQUE =
+            Set.of("Meta", "NodeMeta", "DebugConfig", "Stats", "Labels", "Tags", "Definition");
 
     static Shape of(Side.Reply reply) {
         Map<String, String> types = new TreeMap<>();
@@ -25,7 +26,7 @@ record Shape(Map<String, String> types) {
         else if (!OPAQUE.contains(path.substring(path.lastIndexOf('.') + 1)))
             for (Map.Entry<String, JsonNode> field : value.properties())
                 if (!field.getKey().equals("consul")) // the service of Consul's servers
-                    add(types, path + "." + field.getKey().replaceAll("web-\\d", "ID"), field.getValue());
+                add(types, path + "." + field.getKey().replaceAll("web-\\d", "ID"), field.getValue());
     }
 
     /** Returns the outermost fields that {@code other} lacks or gives another type. Empty lists lack nothing. */

@@ -56,11 +56,15 @@ final class Side {
 
     /** Records what a client would act on. It must not depend on ports, ids, indexes or the wording of errors. */
     void observe(String title, Object value) {
-        assertThat(observations.put(title, value)).as("a second case '%s'", title).isNull();
+        assertThat(observations.put(title, value))
+                .as("a second case '%s'", title)
+                .isNull();
     }
 
     void observeStatus(String method, String path, String body) throws IOException {
-        observe((method + " " + path + " " + body).strip(), send(method, path, quote(body), "").status());
+        observe(
+                (method + " " + path + " " + body).strip(),
+                send(method, path, quote(body), "").status());
     }
 
     Map<String, Object> observations() {
@@ -81,10 +85,14 @@ final class Side {
                     + (header.isEmpty() ? "" : header + "\r\n")
                     + "Content-Length: " + body.getBytes(StandardCharsets.UTF_8).length + "\r\n\r\n" + body;
             socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
-            String[] parts = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\r\n\r\n", 2);
+            String[] parts =
+                    new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\r\n\r\n", 2);
             if (parts.length < 2) throw new IOException("no response to " + method + " " + path);
             Map<String, String> headers = new TreeMap<>();
-            parts[0].lines().skip(1).map(line -> line.split(": ?", 2)).forEach(line -> headers.put(line[0].toLowerCase(Locale.ROOT), line[1]));
+            parts[0].lines()
+                    .skip(1)
+                    .map(line -> line.split(": ?", 2))
+                    .forEach(line -> headers.put(line[0].toLowerCase(Locale.ROOT), line[1]));
             return new Reply(Integer.parseInt(parts[0].substring(9, 12)), headers, parts[1]);
         }
     }
@@ -117,7 +125,11 @@ final class Side {
         register("barrier", "'Port': " + port);
         await().atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(20))
-                .until(() -> get("catalog/service/barrier").json().at("/0/ServicePort").asInt(0) == port);
+                .until(() -> get("catalog/service/barrier")
+                                .json()
+                                .at("/0/ServicePort")
+                                .asInt(0)
+                        == port);
         return get(path).json();
     }
 
@@ -136,7 +148,9 @@ final class Side {
     }
 
     static List<String> each(JsonNode array, String field) {
-        return array.valueStream().map(element -> element.path(field).asString("")).toList();
+        return array.valueStream()
+                .map(element -> element.path(field).asString(""))
+                .toList();
     }
 
     /** Waits for the agent, and gives it the three instances and the key that all cases start from. */
