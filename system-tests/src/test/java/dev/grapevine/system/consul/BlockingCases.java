@@ -19,6 +19,7 @@ final class BlockingCases {
     static void run(Side side) throws Exception {
         side.observe("an index that is far too high is held", isHeld(side, WEB + "?index=99999999999999", BRIEFLY));
         side.observe("an index that is too low is held", isHeld(side, WEB + "?index=1", Side.PATIENCE));
+        side.get("catalog/services"); // so that its next index is a new one
         side.register("later", "");
         side.settled(WEB);
         side.observe(
