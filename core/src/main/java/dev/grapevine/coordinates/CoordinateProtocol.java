@@ -36,7 +36,8 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
         long atNanos; // when the coordinate arrived
     }
 
-    private record PendingEstimate(long command, Member source, Member target, long sinceNanos, boolean wantsCoordinate) {
+    private record PendingEstimate(
+            long command, Member source, Member target, long sinceNanos, boolean wantsCoordinate) {
         boolean hasTimedOut(ProtocolContext context) {
             return context.nowNanos() >= sinceNanos + TIMEOUT_NANOS;
         }

@@ -141,7 +141,8 @@ final class BlockingQuery {
         try {
             return request.query("index").isEmpty() ? 0 : Long.parseUnsignedLong(request.query("index"));
         } catch (NumberFormatException e) {
-            throw new HttpException(400, "index must be an integer that is not negative: '" + request.query("index") + "'");
+            throw new HttpException(
+                    400, "index must be an integer that is not negative: '" + request.query("index") + "'");
         }
     }
 

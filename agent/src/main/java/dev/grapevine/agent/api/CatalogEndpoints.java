@@ -51,7 +51,10 @@ final class CatalogEndpoints {
         return queryCluster(
                 request,
                 Catalog.NODES,
-                () -> selectHosts(request).stream().map(documents::node).filter(filter).toList());
+                () -> selectHosts(request).stream()
+                        .map(documents::node)
+                        .filter(filter)
+                        .toList());
     }
 
     Response node(Request request) throws InterruptedException {
@@ -101,7 +104,10 @@ final class CatalogEndpoints {
         return queryCluster(
                 request,
                 Catalog.CHECKS,
-                () -> catalog.host(name).stream().flatMap(this::checksOf).filter(filter).toList());
+                () -> catalog.host(name).stream()
+                        .flatMap(this::checksOf)
+                        .filter(filter)
+                        .toList());
     }
 
     Response checksInState(Request request) throws InterruptedException {
@@ -141,7 +147,9 @@ final class CatalogEndpoints {
                 () -> catalog.host(name)
                         .map(host -> new Consul.CatalogNode(
                                 documents.node(host),
-                                formatServices.apply(instancesOf(host).map(documents::service).filter(filter))))
+                                formatServices.apply(instancesOf(host)
+                                        .map(documents::service)
+                                        .filter(filter))))
                         .orElse(null));
     }
 
@@ -204,7 +212,9 @@ final class CatalogEndpoints {
     private <T> List<T> sortByRtt(Request request, List<T> items, Function<T, String> memberName) {
         String near = request.query("near");
         if (near.isEmpty()) return items;
-        String origin = near.equals("_agent") ? node.name() : catalog.host(near).map(Host::name).orElse(near);
+        String origin = near.equals("_agent")
+                ? node.name()
+                : catalog.host(near).map(Host::name).orElse(near);
         Map<String, Duration> rtts = new HashMap<>();
         for (T item : items) rtts.computeIfAbsent(memberName.apply(item), name -> rtt(origin, name));
         return items.stream()

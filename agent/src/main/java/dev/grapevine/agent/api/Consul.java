@@ -27,10 +27,10 @@ import tools.jackson.databind.json.JsonMapper;
  * is written as {@code ServiceID}.
  */
 final class Consul {
-    private static final JsonMapper MAPPER =
-            JsonMapper.builder().propertyNamingStrategy(new GoNames())
-.enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS) // equal documents are equal bytes
-.build();
+    private static final JsonMapper MAPPER = JsonMapper.builder()
+            .propertyNamingStrategy(new GoNames())
+            .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS) // equal documents are equal bytes
+            .build();
 
     private Consul() {}
 
@@ -89,7 +89,9 @@ final class Consul {
         static final Proxy NONE = new Proxy("", "", Map.of(), Map.of());
     }
 
-    record Connect(@JsonProperty("Native") @JsonInclude(NON_DEFAULT) boolean isNative) {
+    record Connect(
+            @JsonProperty("Native") @JsonInclude(NON_DEFAULT)
+            boolean isNative) {
         static final Connect NONE = new Connect(false);
     }
 
@@ -138,8 +140,10 @@ final class Consul {
             String own = service.address();
             if (!own.isEmpty() && Address.parse(own, 1) != null)
                 for (String network : List.of("lan", "wan"))
-                    tagged.put(network + (own.contains(":") ? "_ipv6" : "_ipv4"), new ServiceAddress(own, service.port()));
-            service.taggedAddresses().forEach((tag, at) -> tagged.put(tag, new ServiceAddress(at.address(), at.port())));
+                    tagged.put(
+                            network + (own.contains(":") ? "_ipv6" : "_ipv4"), new ServiceAddress(own, service.port()));
+            service.taggedAddresses()
+                    .forEach((tag, at) -> tagged.put(tag, new ServiceAddress(at.address(), at.port())));
             return Map.copyOf(tagged);
         }
     }
@@ -168,10 +172,26 @@ final class Consul {
             long modifyIndex) {
         static CatalogService of(Node node, AgentService service) {
             return new CatalogService(
-                    node.id(), node.node(), node.address(), node.datacenter(), node.taggedAddresses(), node.meta(),
-                    service.kind(), service.id(), service.service(), service.tags(), service.address(), service.taggedAddresses(),
-                    service.port(), service.meta(), service.weights(), service.enableTagOverride(), service.proxy(), service.connect(),
-                    service.createIndex(), service.modifyIndex());
+                    node.id(),
+                    node.node(),
+                    node.address(),
+                    node.datacenter(),
+                    node.taggedAddresses(),
+                    node.meta(),
+                    service.kind(),
+                    service.id(),
+                    service.service(),
+                    service.tags(),
+                    service.address(),
+                    service.taggedAddresses(),
+                    service.port(),
+                    service.meta(),
+                    service.weights(),
+                    service.enableTagOverride(),
+                    service.proxy(),
+                    service.connect(),
+                    service.createIndex(),
+                    service.modifyIndex());
         }
     }
 
@@ -196,11 +216,19 @@ final class Consul {
         /** @param service null for a check of the node */
         static CheckStatus of(String node, @Nullable Service service, Check check, long createIndex, long modifyIndex) {
             return new CheckStatus(
-                    node, check.id(), check.name(), Consul.status(check.health()), check.notes(), check.output(),
+                    node,
+                    check.id(),
+                    check.name(),
+                    Consul.status(check.health()),
+                    check.notes(),
+                    check.output(),
                     service == null ? "" : service.id(),
                     service == null ? "" : service.name(),
                     service == null ? List.of() : service.tags(),
-                    check.type(), Map.of(), createIndex, modifyIndex);
+                    check.type(),
+                    Map.of(),
+                    createIndex,
+                    modifyIndex);
         }
     }
 

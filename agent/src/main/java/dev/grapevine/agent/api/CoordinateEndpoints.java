@@ -50,7 +50,8 @@ final class CoordinateEndpoints {
 
     Response node(Request request) throws InterruptedException {
         return BlockingQuery.run(catalog, request, Catalog.NODES, () -> {
-            List<Entry> found = locate(catalog.host(request.pathParam()).stream().toList());
+            List<Entry> found =
+                    locate(catalog.host(request.pathParam()).stream().toList());
             BlockingQuery.requireServable(catalog, !found.isEmpty());
             return found.isEmpty() ? Response.EMPTY.withStatus(404) : Consul.json(found);
         });

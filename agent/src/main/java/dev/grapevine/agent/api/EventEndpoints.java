@@ -152,8 +152,10 @@ final class EventEndpoints {
         Pattern tag = Pattern.compile(event.tagFilter());
         // Consul documents the service's name, and compares its id.
         return catalog.host(self).map(catalog::servicesOf).orElse(List.of()).stream()
-                .filter(service -> name.matcher(service.name()).find() || name.matcher(service.id()).find())
+                .filter(service -> name.matcher(service.name()).find()
+                        || name.matcher(service.id()).find())
                 .anyMatch(service -> event.tagFilter().isEmpty()
-                        || service.tags().stream().anyMatch(each -> tag.matcher(each).find()));
+                        || service.tags().stream()
+                                .anyMatch(each -> tag.matcher(each).find()));
     }
 }

@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 final class Filter {
     private static final java.util.regex.Pattern TOKEN = java.util.regex.Pattern.compile(
             "\\s*(?:(?<quoted>\"(?:[^\"\\\\]|\\\\.)*+\"|`[^`]*`)|(?<sign>==|!=|\\(|\\))|"
-+ "(?<word>(?:\\[\\s*(?:\"[^\"]*\"|`[^`]*`)\\s*]|[^\\s()=!\"`])++))");
+                    + "(?<word>(?:\\[\\s*(?:\"[^\"]*\"|`[^`]*`)\\s*]|[^\\s()=!\"`])++))");
     private static final int MAX_DEPTH = 50;
 
     private record Token(String text, boolean quoted) {
@@ -57,9 +57,7 @@ final class Filter {
             end = matcher.end();
             String quoted = matcher.group("quoted");
             filter.tokens.add(
-                    quoted == null
-                            ? new Token(matcher.group().strip(), false)
-                            : new Token(unquote(quoted), true));
+                    quoted == null ? new Token(matcher.group().strip(), false) : new Token(unquote(quoted), true));
         }
         if (end != expression.strip().length()) throw filter.malformed("unexpected character");
         filter.predicate = filter.disjunction();

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /** {@code /v1/agent/metrics}: the node's metrics in Consul's JSON format, or in Prometheus's through Micrometer. */
 final class MetricsEndpoint {
     private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
-    private static final DateTimeFormatter GO_TIME =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss '+0000 UTC'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    private static final DateTimeFormatter GO_TIME = DateTimeFormatter.ofPattern(
+                    "uuuu-MM-dd HH:mm:ss '+0000 UTC'", Locale.ROOT)
+            .withZone(ZoneOffset.UTC);
 
     private record Gauge(String name, long value, Map<String, String> labels) {}
 

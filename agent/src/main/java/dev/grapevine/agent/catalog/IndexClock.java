@@ -39,7 +39,8 @@ final class IndexClock {
     synchronized void persistIn(Path newFile) {
         file = newFile;
         try {
-            current = Math.max(current, Integer.parseInt(Files.readString(newFile).strip()));
+            current =
+                    Math.max(current, Integer.parseInt(Files.readString(newFile).strip()));
         } catch (NoSuchFileException firstStart) {
             // Nothing was published.
         } catch (IOException | NumberFormatException e) {

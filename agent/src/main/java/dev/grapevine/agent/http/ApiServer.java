@@ -74,13 +74,23 @@ public final class ApiServer implements AutoCloseable {
      *
      * @param connectionsPerClient beyond which an address gets 429; 0 for no limit
      */
-    public ApiServer(InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes, int connectionsPerClient)
+    public ApiServer(
+            InetSocketAddress address,
+            @Nullable SSLContext tls,
+            AuthFilter auth,
+            List<Route> routes,
+            int connectionsPerClient)
             throws IOException {
         this(address, tls, auth, routes, connectionsPerClient, Timeouts.DEFAULT);
     }
 
     ApiServer(
-            InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes, int connectionsPerClient, Timeouts timeouts)
+            InetSocketAddress address,
+            @Nullable SSLContext tls,
+            AuthFilter auth,
+            List<Route> routes,
+            int connectionsPerClient,
+            Timeouts timeouts)
             throws IOException {
         this.timeouts = timeouts;
         ServerSocketChannel channel = ServerSocketChannel.open();

@@ -99,10 +99,11 @@ public final class Request {
      * @return false if the client has disconnected
      */
     public boolean whileConnected(Wait wait) throws InterruptedException {
-        DisconnectWatch watch = new DisconnectWatch((AbstractEndPoint) ServletContextRequest.getServletContextRequest(context.req())
-                .getConnectionMetaData()
-                .getConnection()
-                .getEndPoint());
+        DisconnectWatch watch =
+                new DisconnectWatch((AbstractEndPoint) ServletContextRequest.getServletContextRequest(context.req())
+                        .getConnectionMetaData()
+                        .getConnection()
+                        .getEndPoint());
         InterruptedException interruption = null;
         boolean disconnected;
         try {

@@ -14,13 +14,30 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FilterTest {
     record Check(String status) {}
 
-    record Document(String name, int port, boolean enabled, String notes, List<String> tags, List<Check> checks,
-            List<Check> results, Map<String, String> labels, Map<String, String> meta) {}
+    record Document(
+            String name,
+            int port,
+            boolean enabled,
+            String notes,
+            List<String> tags,
+            List<Check> checks,
+            List<Check> results,
+            Map<String, String> labels,
+            Map<String, String> meta) {}
 
     private static final Document SERVICE = named("web server");
 
     private static Document named(String name) {
-        return new Document(name, 80, true, "", List.of("v1", "blue"), List.of(), List.of(new Check("passing"), new Check("critical")), Map.of(), Map.of("zone", "a", "a.b", "c"));
+        return new Document(
+                name,
+                80,
+                true,
+                "",
+                List.of("v1", "blue"),
+                List.of(),
+                List.of(new Check("passing"), new Check("critical")),
+                Map.of(),
+                Map.of("zone", "a", "a.b", "c"));
     }
 
     private static Filter parse(String expression) {
@@ -90,7 +107,10 @@ class FilterTest {
     @ValueSource(
             strings = {
                 "Port",
-"Missing is empty", "Results.Statuss == passing", "Port == eighty", "Tags == v1",
+                "Missing is empty",
+                "Results.Statuss == passing",
+                "Port == eighty",
+                "Tags == v1",
                 "Port ==",
                 "Port = 80",
                 "Port > 80",
@@ -109,8 +129,7 @@ class FilterTest {
 
     @Test
     void rejectsExcessiveNesting() {
-        assertThatThrownBy(() -> parse("not ".repeat(100) + "Port == 80"))
-                .hasMessageContaining("nested too deeply");
+        assertThatThrownBy(() -> parse("not ".repeat(100) + "Port == 80")).hasMessageContaining("nested too deeply");
     }
 
     @Test
