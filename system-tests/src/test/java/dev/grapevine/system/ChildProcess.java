@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** A program started by a test, with stdout and stderr captured together. Closing kills it and its descendants. */
 final class ChildProcess implements AutoCloseable {
@@ -56,9 +57,13 @@ final class ChildProcess implements AutoCloseable {
     /** Waits until the output matches a regular expression, and returns the match. */
     Matcher awaitOutput(String regex) {
         Pattern pattern = Pattern.compile(regex, Pattern.MULTILINE);
-        await().atMost(TIMEOUT)
-                .pollInterval(Duration.ofMillis(10))
-                .until(() -> pattern.matcher(output()).find() || !reader.isAlive());
+        try {
+            await().atMost(TIMEOUT)
+                    .pollInterval(Duration.ofMillis(10))
+                    .until(() -> pattern.matcher(output()).find() || !reader.isAlive());
+        } catch (ConditionTimeoutException e) {
+            // reported below, with the output
+        }
         Matcher matcher = pattern.matcher(output());
         assertThat(matcher.find()).as("%s in:%n%s", regex, output).isTrue();
         return matcher;

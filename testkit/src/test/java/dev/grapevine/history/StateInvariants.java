@@ -104,9 +104,18 @@ final class StateInvariants {
     }
 
     private static void replacementLosesNothing(History history, Checks checks) {
-        for (Event<Common> common : history.events(Common.class))
+        List<Event<Common>> commons = history.events(Common.class);
+        for (Event<Common> common : commons) {
+            // A running member that is not ready yet is only sure to get what was common when it started.
+            Set<String> keys = new TreeSet<>(common.fact().keys());
+            for (Event<Common> earlier : commons) {
+                Instance syncing = earlier.instance();
+                if (earlier.at() < common.at() && Math.min(syncing.readyAt, syncing.endedAt) > common.at())
+                    keys.retainAll(earlier.fact().keys());
+            }
             for (Event<Contents> end : history.events(Contents.class))
-                requireKeys(checks, common.fact().keys(), end.fact().keys(), end);
+                requireKeys(checks, keys, end.fact().keys(), end);
+        }
     }
 
     private static void requireKeys(Checks checks, Set<String> expected, Set<String> actual, Event<?> witness) {

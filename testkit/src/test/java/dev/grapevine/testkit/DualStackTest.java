@@ -1,11 +1,13 @@
 package dev.grapevine.testkit;
 
 import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.WriteResult;
 import dev.grapevine.sim.IpStack;
+import dev.grapevine.transport.TransportMode;
 
 class DualStackTest {
     private static final int NODES = 5;
@@ -47,6 +49,19 @@ class DualStackTest {
                 ofSeconds(10),
                 () -> successor.health().reasons().stream()
                         .noneMatch(reason -> reason.members().contains(successor.name())));
+    }
+
+    /** Connections outlive the swap, and began with the other address. */
+    @GrapevineTest(nodes = NODES, seeds = 6)
+    void membersAreRecognizedOnConnectionsFromBeforeTheySwappedAddresses(SimulatedCluster cluster) {
+        cluster.ipStacks(i -> i < 2 ? IpStack.IPV6 : IpStack.DUAL);
+        cluster.settings(i -> Grapevine.builder("pod" + i).transport(TransportMode.TCP));
+        cluster.awaitJoined();
+        cluster.runFor(ofSeconds(2));
+        for (int i = 0; i < NODES - 1; i++) {
+            cluster.node(i).state().lwwMap("m").put("k" + i, "v").join();
+            assertThat(cluster.node(i).leave().join().unconfirmed()).isEmpty();
+        }
     }
 
     private static boolean isHealthy(Grapevine node) {

@@ -76,7 +76,12 @@ final class Inbox {
         connection.onData();
         Address peer = connection.peer();
         if (peer != null) pool.adopt(peer, connection);
-        dispatch(messages, peer == null ? onStream(stream, stream.remote, stream.id) : onStream(stream, peer, 0));
+        // A dual-stack member may have swapped its two addresses since the connection began.
+        dispatch(
+                messages,
+                peer == null
+                        ? onStream(stream, stream.remote, stream.id)
+                        : onStream(stream, context.advertisedAddress(peer), 0));
         return true;
     }
 
