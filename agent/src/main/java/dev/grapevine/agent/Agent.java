@@ -84,6 +84,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         // Checked before the node starts, so that an agent that will exit does not join.
         Duration maxStale = settings.getDuration("max-stale");
         settings.getDuration("checks.min-deregister-after");
+        if (http != null) tls(settings);
         Definitions.load(settings, settings.getBoolean("checks.scripts"));
         LocalKeyring keys = new LocalKeyring(settings.keys(), settings.dataDirectory());
         Agent agent = new Agent(NodeFactory.start(settings, keys), keys, settings, loader);

@@ -61,7 +61,7 @@ public final class Settings {
             }
             dns {
               address = "127.0.0.1:8600" # as Consul's; empty for none
-              ttl = 0                    # seconds that clients may cache an answer
+              ttl = 0s                   # how long clients may cache an answer
               only-passing = false       # omit instances whose health is a warning
               prefer-zone = false        # omit other zones while this agent's (tags.zone) has an instance
             }
@@ -107,8 +107,7 @@ public final class Settings {
             for (Map.Entry<String, ConfigValue> entry : defaults.entrySet())
                 checkType(merged, entry.getKey(), entry.getValue().valueType());
             Settings settings = new Settings(merged);
-            settings.logLevel(); // a reload must fail before it changes anything
-            settings.logFormat();
+            settings.validate(); // before a start joins, or a reload changes anything
             return settings;
         } catch (ConfigException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
@@ -206,18 +205,37 @@ public final class Settings {
     }
 
     DnsSettings dns() {
-        return new DnsSettings(getLong("dns.ttl"), getBoolean("dns.only-passing"), getBoolean("dns.prefer-zone"));
+        return new DnsSettings(ttlSeconds(), getBoolean("dns.only-passing"), getBoolean("dns.prefer-zone"));
+    }
+
+    private long ttlSeconds() {
+        long seconds = getString("dns.ttl").matches("[0-9]{1,10}")
+                ? getLong("dns.ttl")
+                : getDuration("dns.ttl").toSeconds();
+        if (seconds > Integer.MAX_VALUE)
+            throw new IllegalArgumentException("dns.ttl is too long: " + getString("dns.ttl"));
+        return seconds;
+    }
+
+    private void validate() {
+        logLevel();
+        logFormat();
+        dns();
+        tags();
+        if (!getString("datacenter").matches("[\\w-]{1,63}"))
+            throw new IllegalArgumentException("datacenter must be 1 to 63 letters, digits, dashes or underscores");
+        if (getString("name").chars().anyMatch(Character::isISOControl))
+            throw new IllegalArgumentException("name must not contain control characters");
+        Path directory = dataDirectory();
+        if (directory != null && Files.exists(directory) && !Files.isDirectory(directory))
+            throw new IllegalArgumentException("data-directory = " + directory + " is not a directory");
     }
 
     /** Returns the configured keys, the primary one first. */
     List<Key> keys() {
-        try {
-            return getString("key").isEmpty()
-                    ? List.of()
-                    : Arrays.stream(getString("key").split(",")).map(Key::parse).toList();
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("key: " + e.getMessage(), e);
-        }
+        return getString("key").isEmpty()
+                ? List.of()
+                : Arrays.stream(getString("key").split(",")).map(Key::parse).toList();
     }
 
     @Nullable

@@ -806,6 +806,12 @@ class AgentIT {
                 .hasMessageContaining("cannot read");
         Agent a = start("a", Map.of("http.token", "secret"));
         assertThat(get(a, "/v1/agent/self").statusCode()).isEqualTo(403);
+        assertThat(get(a, "/v1/status/leader").statusCode()).isEqualTo(200);
+        put(a, "/v1/agent/service/register?token=secret", "{\"Name\": \"hidden\"}");
+        awaitBody(a, "/v1/catalog/services?token=secret", "hidden");
+        assertThat(get(a, "/v1/catalog/services").body()).isEqualTo("{}");
+        for (String query : List.of("?index=1", "?token=wrong"))
+            assertThat(get(a, "/v1/catalog/services" + query).statusCode()).isEqualTo(403);
         HttpRequest withToken =
                 request(a, "/v1/agent/self").header("X-Consul-Token", "secret").build();
         assertThat(http.send(withToken, BodyHandlers.ofString()).body()).contains("\"NodeName\":\"a\"");

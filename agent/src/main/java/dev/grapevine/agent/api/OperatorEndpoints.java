@@ -86,7 +86,7 @@ final class OperatorEndpoints {
             return Key.parse(
                     Objects.requireNonNullElse(request.json(KeyRequest.class).key(), ""));
         } catch (IllegalArgumentException e) {
-            throw new HttpException(400, "Key: " + e.getMessage());
+            throw new HttpException(400, String.valueOf(e.getMessage()));
         }
     }
 }

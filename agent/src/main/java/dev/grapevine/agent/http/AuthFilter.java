@@ -6,6 +6,8 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +71,7 @@ public final class AuthFilter {
      */
     void check(Context context) {
         if (token != null) {
-            if (!presents(context, token)) checkReader(context);
+            if (!presents(context, token) && !serveAnonymously(context)) checkReader(context);
         } else {
             String host = host(context.header("Host"));
             if (!isAllowedHost(host))
@@ -81,6 +83,27 @@ public final class AuthFilter {
                 ? !origin.equals((context.req().isSecure() ? "https://" : "http://") + context.header("Host"))
                 : site != null && !site.equals("same-origin") && !site.equals("none");
         if (crossSite) throw new HttpException(403, "cross-site requests are not allowed");
+    }
+
+    /**
+     * Returns whether a request without any token gets the response that Consul's ACLs give it. Spring Cloud Consul's
+     * health indicator sends these two without its token, and reports the application as down if one fails.
+     */
+    private static boolean serveAnonymously(Context context) {
+        if (!context.req().getMethod().equals("GET") || candidates(context).anyMatch(text -> !text.isEmpty()))
+            return false;
+        if (context.path().equals("/v1/status/leader")) return true;
+        // A client that goes on to watch the empty list is told that it lacks the token.
+        if (!context.path().equals("/v1/catalog/services") || context.queryParam("index") != null) return false;
+        Response.json(Map.of())
+                .withHeaders(Map.of(
+                        "X-Consul-Index", "1",
+                        "X-Consul-LastContact", "0",
+                        "X-Consul-KnownLeader", "true",
+                        "X-Consul-Results-Filtered-By-ACLs", "true"))
+                .writeTo(context);
+        context.skipRemainingHandlers();
+        return true;
     }
 
     private void checkReader(Context context) {
@@ -96,14 +119,18 @@ public final class AuthFilter {
             throw new HttpException(403, "Permission denied: this is the read-only token; use http.token");
     }
 
-    private static boolean presents(Context context, String expected) {
+    private static Stream<String> candidates(Context context) {
         return Stream.of(
                         context.header("X-Consul-Token"),
                         credential(context.header("Authorization")),
                         context.queryParam("token"))
-                .anyMatch(candidate -> candidate != null
-                        && MessageDigest.isEqual(
-                                candidate.getBytes(StandardCharsets.UTF_8), expected.getBytes(StandardCharsets.UTF_8)));
+                .filter(Objects::nonNull);
+    }
+
+    private static boolean presents(Context context, String expected) {
+        return candidates(context)
+                .anyMatch(candidate -> MessageDigest.isEqual(
+                        candidate.getBytes(StandardCharsets.UTF_8), expected.getBytes(StandardCharsets.UTF_8)));
     }
 
     private static @Nullable String credential(@Nullable String header) {

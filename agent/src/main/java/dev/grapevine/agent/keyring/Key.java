@@ -31,7 +31,7 @@ public final class Key {
         } catch (IllegalArgumentException e) {
             // reported below
         }
-        throw new IllegalArgumentException("a key must be 32 bytes in Base64; generate one with \"grapevine keygen\"");
+        throw new IllegalArgumentException("key must be 32 bytes in Base64; generate one with \"grapevine keygen\"");
     }
 
     public String base64() {
