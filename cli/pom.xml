@@ -114,7 +114,8 @@
                 <mainClass>dev.grapevine.cli.Main</mainClass>
                 <args><arg>agent</arg></args>
                 <jvmFlags>
-                  <jvmFlag>-XX:+UseSerialGC</jvmFlag><jvmFlag>-XX:TieredStopAtLevel=1</jvmFlag><jvmFlag>-Xms8m</jvmFlag>
+                  <jvmFlag>-XX:+UseSerialGC</jvmFlag><jvmFlag>-XX:TieredStopAtLevel=1</jvmFlag><jvmFlag>-Xms20m</jvmFlag>
+                  <jvmFlag>-Xmn12m</jvmFlag><jvmFlag>-XX:SurvivorRatio=2</jvmFlag><jvmFlag>-XX:TargetSurvivorRatio=90</jvmFlag>
                   <!-- As PID 1, the agent calls waitpid for the orphans of script checks. -->
                   <jvmFlag>--enable-native-access=ALL-UNNAMED</jvmFlag>
                   <!-- Nothing is written outside /data, so the root file system can be read-only. -->

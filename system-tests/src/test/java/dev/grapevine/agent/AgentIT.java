@@ -535,6 +535,17 @@ class AgentIT {
         assertThat(get(a, "/v1/health/service/web?passing").body()).contains("\"Port\":80");
     }
 
+    @Test
+    void aNewClusterThatWaitsForASeedDoesNotLookReady() throws Exception {
+        Agent a = start("a", Map.of("join", List.of("127.0.0.1:9")));
+        Agent b = start(
+                "b",
+                Map.of("join", List.of("127.0.0.1:9", "127.0.0.1:" + a.node().port())));
+        b.node().awaitMembers(2);
+        assertThat(get(b, "/v1/status/leader").body()).contains("\"\"");
+        assertThat(awaitBody(b, "/v1/catalog/nodes", "seeds")).doesNotContain("Exception");
+    }
+
     /** The only remaining host restarts, and none of its seeds respond. */
     @Test
     void anUnsyncedAgentServesLocalServicesButNoEmptyResults() throws Exception {

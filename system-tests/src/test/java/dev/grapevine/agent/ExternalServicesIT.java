@@ -1,11 +1,14 @@
 package dev.grapevine.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.grapevine.Grapevine;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -77,6 +80,26 @@ class ExternalServicesIT {
                 {'Node': 'rds', 'SkipNodeUpdate': true, 'Check': {'Name': 'port', 'ServiceID': 'db',
                  'Definition': {'TCP': '127.0.0.1:1', 'Interval': '1s', 'DeregisterCriticalServiceAfter': '1ms'}}}""");
         agents.awaitBody(restarted, "/v1/catalog/services", "{}");
+    }
+
+    @Test
+    void aMinorityDeregistersNothing() throws Exception {
+        Map<String, Object> settings = Map.of("checks.min-deregister-after", "0s");
+        Agent a = agents.startReady("a", settings);
+        agents.startReady("b", settings);
+        List<Agent> others = List.of(agents.startReady("c", settings), agents.startReady("d", settings));
+        a.node().awaitMembers(4, TestAgents.TIMEOUT);
+        others.forEach(agent -> agent.node().kill());
+        await().atMost(TestAgents.TIMEOUT).until(() -> a.node().liveMembers() == 2);
+        agents.put(a, REGISTER, """
+                {'Node': 'rds', 'Address': 'rds.example', 'Service': {'Service': 'db'}, 'Check': {'Name': 'port', 'ServiceID': 'db',
+                 'Definition': {'TCP': '127.0.0.1:1', 'Interval': '1s', 'DeregisterCriticalServiceAfter': '1s'}}}""");
+        agents.awaitBody(a, "/v1/health/service/db", "refused");
+        await().during(Duration.ofSeconds(3))
+                .until(() -> agents.get(a, "/v1/catalog/services").body().contains("db"));
+
+        agents.put(a, "/v1/agent/force-leave/c", "");
+        agents.awaitBody(a, "/v1/catalog/services", "{}");
     }
 
     @Test

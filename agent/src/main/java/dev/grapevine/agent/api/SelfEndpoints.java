@@ -53,12 +53,14 @@ final class SelfEndpoints {
             int delegateMax,
             int delegateCur) {}
 
+    private final Catalog catalog;
     private final Grapevine node;
     private final String datacenter;
     private final LocalServices local;
     private final AgentControl control;
 
     SelfEndpoints(Catalog catalog, LocalServices local, AgentControl control) {
+        this.catalog = catalog;
         this.node = catalog.node();
         this.datacenter = catalog.datacenter();
         this.local = local;
@@ -150,7 +152,8 @@ final class SelfEndpoints {
 
     /** Returns this agent's own address: there is no leader, but clients use this endpoint as a health check. */
     Response leader(Request request) {
-        return Consul.json(node.health().isCurrent() ? node.address().toString() : ""); // as Consul without a leader
+        boolean canAnswer = catalog.isReady() && node.health().isCurrent();
+        return Consul.json(canAnswer ? node.address().toString() : ""); // as Consul without a leader
     }
 
     Response peers(Request request) {

@@ -166,7 +166,8 @@ public final class Catalog {
         node.initialSync(SYNC_TIMEOUT).whenComplete((result, failure) -> {
             if (failure == null) ready = true;
             else if (!node.isClosed()) {
-                syncError = String.valueOf(failure.getMessage());
+                Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+                syncError = String.valueOf(cause.getMessage()).replaceFirst("^.* timed out after \\d+ ms: ", "");
                 sync();
             }
         });

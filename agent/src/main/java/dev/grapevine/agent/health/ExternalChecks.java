@@ -11,6 +11,7 @@ import dev.grapevine.agent.catalog.ExternalRecord.OfResult;
 import dev.grapevine.agent.catalog.Host;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -43,6 +44,7 @@ public final class ExternalChecks implements AutoCloseable {
     private Map<String, Registered> registered = Map.of();
     private List<Member> members = List.of();
     private long version = -1;
+    private long minorityNanos = Long.MIN_VALUE / 2; // when this agent last reached no majority
     private @Nullable Ring ring; // opened with the first check
 
     /** @param minDeregisterAfter the least {@code DeregisterCriticalServiceAfter} */
@@ -59,6 +61,7 @@ public final class ExternalChecks implements AutoCloseable {
         if (registered.isEmpty()) return;
         if (ring == null) ring = catalog.node().ring(RING);
         long nowNanos = runner.nowNanos();
+        if (!reachesMajority()) minorityNanos = nowNanos;
         for (Map.Entry<String, Registered> entry : registered.entrySet()) {
             String key = entry.getKey();
             if (!ring.owns(key)) {
@@ -69,6 +72,17 @@ public final class ExternalChecks implements AutoCloseable {
             if (check != null && check.startRun(nowNanos))
                 runner.probe(check.definition(), result -> finish(key, check, result));
         }
+    }
+
+    /** Nobody registers an external service again, so the side of a partition that has lost it must not remove it. */
+    private boolean reachesMajority() {
+        long alive = members.stream()
+                .filter(member -> member.status() == Status.ALIVE)
+                .count();
+        long known = members.stream()
+                .filter(member -> member.status() != Status.LEFT)
+                .count();
+        return 2 * alive > known && catalog.node().health().isCurrent();
     }
 
     private void reload() {
@@ -123,9 +137,10 @@ public final class ExternalChecks implements AutoCloseable {
         if (entry == null || running.get(key) != check) return; // changed or reassigned in the meantime
         long nowNanos = runner.nowNanos();
         check.finishRun(result, nowNanos);
-        if (!check.shouldDeregister(nowNanos))
+        boolean hadMajority = nowNanos - minorityNanos > check.deregisterAfter().toNanos();
+        if (!check.shouldDeregister(nowNanos) || !hadMajority)
             publish(entry, check.health(), check.replicated().output());
-        else if (catalog.node().health().isCurrent()) { // otherwise this agent may be the one that is cut off
+        else {
             String serviceId = entry.record().serviceId();
             LOG.info("deregistering service {} of {}: critical for too long", serviceId, entry.host());
             for (ExternalRecord record : ExternalServices.select(hosts.recordsOf(entry.host()), serviceId, ""))

@@ -49,7 +49,13 @@ public final class LocalKeyring {
     private void load(Path source) {
         try {
             List<String> lines = Files.readAllLines(source);
-            if (lines.size() < 2 || !lines.getFirst().equals(header)) return;
+            if (lines.size() < 2 || !lines.getFirst().equals(header)) {
+                LOG.info(
+                        "ignoring the keys in {}: the configured primary key has changed to {}",
+                        source,
+                        keys.getFirst());
+                return;
+            }
             keys = lines.stream().skip(1).map(Key::parse).toList();
             LOG.info(
                     "using the keys in {} instead of the configured ones; the primary key is {}",
