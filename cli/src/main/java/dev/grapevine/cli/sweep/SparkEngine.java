@@ -1,5 +1,6 @@
 package dev.grapevine.cli.sweep;
 
+import dev.grapevine.cli.output.Logging;
 import java.io.File;
 import java.io.Serializable;
 import java.util.Arrays;
@@ -32,6 +33,7 @@ public final class SparkEngine implements Engine {
      * @param master a Spark master URL: {@code spark://host:7077}, {@code local[2]}, {@code k8s://...}
      */
     public SparkEngine(String master) {
+        restoreLogging();
         SparkConf conf = new SparkConf()
                 .setMaster(master)
                 .setAppName("grapevine sweep")
@@ -45,6 +47,19 @@ public final class SparkEngine implements Engine {
                     .filter(jar -> jar.endsWith(".jar") && !jar.startsWith(sparkJars))
                     .toArray(String[]::new));
         context = new JavaSparkContext(conf);
+    }
+
+    /**
+     * When Spark's logging is first used, it redirects {@code java.util.logging} to SLF4J. Here SLF4J leads back, so the
+     * first message would overflow the stack.
+     */
+    private static void restoreLogging() {
+        try {
+            Class.forName("org.apache.spark.internal.Logging$");
+        } catch (ClassNotFoundException e) {
+            throw new NoClassDefFoundError(e.getMessage());
+        }
+        Logging.forCommand();
     }
 
     @Override
