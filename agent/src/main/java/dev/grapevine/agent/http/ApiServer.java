@@ -11,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -157,11 +156,7 @@ public final class ApiServer implements AutoCloseable {
     private static void configureRoutes(JavalinConfig config, AuthFilter auth, List<Route> routes) {
         config.router.ignoreTrailingSlashes = false;
         config.routes.before(auth::check);
-        List<Route> table = new ArrayList<>(routes);
-        table.add(new Route(Route.Methods.ANY, "/<path>", context -> {
-            throw new HttpException(404, "not found: " + context.method() + " " + context.path());
-        }));
-        Route.addAll(table, config);
+        Route.addAll(List.copyOf(routes), config);
         config.routes.exception(
                 Exception.class,
                 (failure, context) -> toResponse(failure, context).writeTo(context));

@@ -4,9 +4,7 @@ import io.javalin.config.JavalinConfig;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * One row of a routing table. The first path that matches handles a request. If none of that path's routes accepts the
@@ -47,20 +45,26 @@ public record Route(Methods methods, String path, Handler handler) {
         });
     }
 
+    /** Installs the table as one handler: Javalin would compile regular expressions for each path and method. */
     static void addAll(List<Route> routes, JavalinConfig config) {
-        Map<String, Map<String, Handler>> byPattern = new LinkedHashMap<>();
-        for (Route route : routes)
-            for (String pattern : route.patterns())
-                for (String method : route.methods.names)
-                    byPattern
-                            .computeIfAbsent(pattern, key -> new LinkedHashMap<>())
-                            .putIfAbsent(method, route.handler);
-        byPattern.forEach((pattern, handlers) -> {
-            Handler refusal = refusal(new ArrayList<>(handlers.keySet()));
-            for (String method : Methods.ANY.names)
-                config.routes.addHttpHandler(
-                        HandlerType.findOrCreate(method), pattern, handlers.getOrDefault(method, refusal));
-        });
+        for (String method : Methods.ANY.names)
+            config.routes.addHttpHandler(
+                    HandlerType.findOrCreate(method),
+                    "*",
+                    context -> find(routes, method, context.path()).handle(context));
+    }
+
+    private static Handler find(List<Route> routes, String method, String path) {
+        String first = null;
+        List<String> allowed = new ArrayList<>();
+        for (Route route : routes) {
+            if (first == null && route.matches(path)) first = route.path;
+            if (!route.path.equals(first)) continue;
+            if (route.methods.names.contains(method)) return route.handler;
+            allowed.addAll(route.methods.names);
+        }
+        if (first == null) throw new HttpException(404, "not found: " + method + " " + path);
+        return refusal(allowed);
     }
 
     private static Handler refusal(List<String> allowed) {
@@ -72,9 +76,8 @@ public record Route(Methods methods, String path, Handler handler) {
         };
     }
 
-    /** Returns Javalin's patterns for the path. Its own parameters are not used, since they cannot be empty. */
-    private List<String> patterns() {
-        if (path.endsWith(">")) return List.of(path.substring(0, path.indexOf('<')) + "*");
-        return path.endsWith("/") ? List.of(path) : List.of(path, path + "/");
+    private boolean matches(String requested) {
+        if (path.endsWith(">")) return requested.regionMatches(0, path, 0, path.indexOf('<'));
+        return requested.equals(path) || !path.endsWith("/") && requested.equals(path + "/");
     }
 }
