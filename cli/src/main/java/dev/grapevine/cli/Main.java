@@ -46,7 +46,16 @@ import picocli.CommandLine.ParameterException;
         mixinStandardHelpOptions = true,
         versionProvider = Main.VersionProvider.class,
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {
+        footer = {
+            "  # Spread a rumor among real nodes in this process",
+            "  grapevine demo",
+            "  # List the members that a running node knows",
+            "  grapevine members --addr 127.0.0.1",
+            "  # Show a command's options and examples",
+            "  grapevine agent --help"
+        })
+public final class Main {
+    private static final List<Class<?>> COMMANDS = List.of(
             AgentCommand.class,
             MembersCommand.class,
             WhyCommand.class,
@@ -60,17 +69,8 @@ import picocli.CommandLine.ParameterException;
             DemoCommand.class,
             SimCommand.class,
             AdviseCommand.class,
-            ReplayCommand.class
-        },
-        footer = {
-            "  # Spread a rumor among real nodes in this process",
-            "  grapevine demo",
-            "  # List the members that a running node knows",
-            "  grapevine members --addr 127.0.0.1",
-            "  # Show a command's options and examples",
-            "  grapevine agent --help"
-        })
-public final class Main {
+            ReplayCommand.class);
+
     private Main() {}
 
     /** Provides Grapevine's and Java's versions for {@code --version}. */
@@ -105,13 +105,26 @@ public final class Main {
      * @return an {@link ExitCode}
      */
     public static int run(PrintWriter out, PrintWriter err, String... args) {
-        return program().setOut(out).setErr(err).execute(args);
+        // Building all commands takes a third of a second, so leave out those that the command line cannot reach.
+        List<Class<?>> named = COMMANDS.stream()
+                .filter(command -> args.length > 0
+                        && command.getAnnotation(Command.class).name().equals(args[0]))
+                .toList();
+        return program(named.isEmpty() ? COMMANDS : named)
+                .setOut(out)
+                .setErr(err)
+                .execute(args);
     }
 
     /** Returns the whole command tree, with converters and error handlers. */
     static CommandLine program() {
+        return program(COMMANDS);
+    }
+
+    private static CommandLine program(List<Class<?>> commands) {
         ErrorHandler errors = new ErrorHandler();
         CommandLine program = new CommandLine(new Main());
+        commands.forEach(program::addSubcommand);
         configureHelp(program);
         Map<String, IHelpSectionRenderer> help = new HashMap<>(program.getHelpSectionMap());
         help.put(UsageMessageSpec.SECTION_KEY_FOOTER, Main::footer);
