@@ -32,6 +32,7 @@ import picocli.CommandLine.Help.Ansi.Style;
 import picocli.CommandLine.Help.ColorScheme;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 
@@ -46,16 +47,7 @@ import picocli.CommandLine.ParameterException;
         mixinStandardHelpOptions = true,
         versionProvider = Main.VersionProvider.class,
         synopsisSubcommandLabel = "COMMAND",
-        footer = {
-            "  # Spread a rumor among real nodes in this process",
-            "  grapevine demo",
-            "  # List the members that a running node knows",
-            "  grapevine members --addr 127.0.0.1",
-            "  # Show a command's options and examples",
-            "  grapevine agent --help"
-        })
-public final class Main {
-    private static final List<Class<?>> COMMANDS = List.of(
+        subcommands = {
             AgentCommand.class,
             MembersCommand.class,
             WhyCommand.class,
@@ -69,8 +61,17 @@ public final class Main {
             DemoCommand.class,
             SimCommand.class,
             AdviseCommand.class,
-            ReplayCommand.class);
-
+            ReplayCommand.class
+        },
+        footer = {
+            "  # Spread a rumor among real nodes in this process",
+            "  grapevine demo",
+            "  # List the members that a running node knows",
+            "  grapevine members --addr 127.0.0.1",
+            "  # Show a command's options and examples",
+            "  grapevine agent --help"
+        })
+public final class Main {
     private Main() {}
 
     /** Provides Grapevine's and Java's versions for {@code --version}. */
@@ -105,26 +106,25 @@ public final class Main {
      * @return an {@link ExitCode}
      */
     public static int run(PrintWriter out, PrintWriter err, String... args) {
-        // Building all commands takes a third of a second, so leave out those that the command line cannot reach.
-        List<Class<?>> named = COMMANDS.stream()
-                .filter(command -> args.length > 0
-                        && command.getAnnotation(Command.class).name().equals(args[0]))
-                .toList();
-        return program(named.isEmpty() ? COMMANDS : named)
-                .setOut(out)
-                .setErr(err)
-                .execute(args);
+        return programFor(args).setOut(out).setErr(err).execute(args);
+    }
+
+    /** Leaves out the commands that the arguments cannot reach, since building all takes a third of a second. */
+    private static CommandLine programFor(String[] args) {
+        Command root = Main.class.getAnnotation(Command.class);
+        for (Class<?> command : root.subcommands())
+            if (args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0]))
+                return configure(new CommandLine(CommandSpec.create().name(root.name())).addSubcommand(command));
+        return program();
     }
 
     /** Returns the whole command tree, with converters and error handlers. */
     static CommandLine program() {
-        return program(COMMANDS);
+        return configure(new CommandLine(new Main()));
     }
 
-    private static CommandLine program(List<Class<?>> commands) {
+    private static CommandLine configure(CommandLine program) {
         ErrorHandler errors = new ErrorHandler();
-        CommandLine program = new CommandLine(new Main());
-        commands.forEach(program::addSubcommand);
         configureHelp(program);
         Map<String, IHelpSectionRenderer> help = new HashMap<>(program.getHelpSectionMap());
         help.put(UsageMessageSpec.SECTION_KEY_FOOTER, Main::footer);
