@@ -232,7 +232,7 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
             for (Propagation item : recent) events.add(toEvent(item, peers.size()));
             events.sort(Comparator.comparing(ClusterEvent::time));
             return new InspectionSnapshot(
-                    "Bitcoin", seed.toString(), members, List.of(), warnings(peers, recent), events);
+                    "Bitcoin", seed.toString(), ClusterHealth.unknown("TODO"), members, List.of(), warnings(peers, recent), events);
         }
     }
 

@@ -172,7 +172,7 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
                             ? MemberView.of(node, suspicions(entry, cluster.endpoints()))
                             : MemberView.unreachable(node, failure.message()));
         }
-        return new InspectionSnapshot("Cassandra", source, members, views, warnings(cluster), events);
+        return new InspectionSnapshot("Cassandra", source, ClusterHealth.unknown("TODO"), members, views, warnings(cluster), events);
     }
 
     private static String status(Endpoint endpoint) {

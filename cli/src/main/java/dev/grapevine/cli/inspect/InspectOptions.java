@@ -61,6 +61,7 @@ final class InspectOptions {
         return !httpAddress.isEmpty() || output.hasReport();
     }
 
+    /** Polls until told to stop, and returns the exit code: 0 only if the last snapshot was healthy. */
     int run(Output output, SnapshotSource source) throws IOException, InterruptedException {
         if (!httpAddress.isEmpty() && polling.isOnce())
             throw output.usageError("--http cannot be combined with --once: use --report FILE");
@@ -69,7 +70,7 @@ final class InspectOptions {
             if (server != null && output.isJson()) output.printError(hint);
             polling.repeat(output, () -> showIfChanged(output, source, hint), source::await);
         }
-        return ExitCode.OK;
+        return previous != null && previous.health().status() == ClusterHealth.Status.HEALTHY ? ExitCode.OK : ExitCode.FAILED;
     }
 
     private ApiServer listen(Output output) throws IOException {
@@ -89,9 +90,7 @@ final class InspectOptions {
             snapshot = source.snapshot();
         } catch (IOException e) {
             if (previous == null) throw e;
-            api.failed(String.valueOf(e.getMessage()));
-            output.printError(e.getMessage() + "; retrying"); // the outage may be what the user is watching for
-            return;
+            snapshot = previous.outdated(e.getMessage() + "; retrying"); // the outage may be what the user watches
         }
         api.update(snapshot);
         if (snapshot.equals(previous)) return;

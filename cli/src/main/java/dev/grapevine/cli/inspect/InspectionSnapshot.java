@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * for every system.
  *
  * @param system such as {@code Serf}
- * @param source the address of the node that was contacted first
- * @param members as that node sees them
+ * @param source the address of the node that supplied the member list
+ * @param health whether the system works
+ * @param members all known members
  * @param views the members' views; identical views are merged, and unreachable members have an error
  * @param warnings problems that need an operator's attention
  * @param events the most recent events, oldest first
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 record InspectionSnapshot(
         String system,
         String source,
+        ClusterHealth health,
         List<MemberInfo> members,
         List<MemberView> views,
         List<String> warnings,
@@ -48,6 +50,15 @@ record InspectionSnapshot(
         MemberInfo(String name, String address, String status, Map<String, String> tags) {
             this(name, address, status, tags, null);
         }
+    }
+
+    /** Returns what is left of this snapshot when no node responds any more: names and addresses, but no status. */
+    InspectionSnapshot outdated(String reason) {
+        List<MemberInfo> unknown = members.stream()
+                .map(member -> new MemberInfo(member.name(), member.address(), "unknown", Map.of()))
+                .toList();
+        return new InspectionSnapshot(
+                system, source, ClusterHealth.unknown(reason), unknown, List.of(), List.of(), events);
     }
 
     /** Returns one line per status that the other members report for {@code member}. */

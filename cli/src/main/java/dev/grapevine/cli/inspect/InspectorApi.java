@@ -35,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 final class InspectorApi {
     private final EventStream events = new EventStream();
     private volatile @Nullable InspectionSnapshot latest;
-    private volatile @Nullable String error;
 
     /**
      * Starts the HTTP server.
@@ -58,7 +57,7 @@ final class InspectorApi {
 
     private List<Route> routes() {
         List<Route> routes = new ArrayList<>(List.of(
-                route(READ, "/v1/state", request -> Response.json(status(requireSnapshot(), error))),
+                route(READ, "/v1/state", request -> Response.json(status(requireSnapshot()))),
                 route(
                         READ,
                         "/v1/members",
@@ -77,18 +76,12 @@ final class InspectorApi {
     void update(InspectionSnapshot snapshot) {
         InspectionSnapshot previous = latest;
         latest = snapshot;
-        error = null;
         Set<ClusterEvent> published = new HashSet<>(previous == null ? List.of() : previous.events());
         Set<String> members = snapshot.members().stream().map(MemberInfo::name).collect(Collectors.toSet());
         if (previous != null) for (MemberInfo member : previous.members()) members.add(member.name());
         for (ClusterEvent event : snapshot.events())
             if (!published.contains(event))
                 events.publish(members.contains(event.subject()) ? "member" : "event", event);
-    }
-
-    /** Records a failed poll. The previous snapshot is still served, marked as stale. */
-    void failed(String reason) {
-        error = reason + "; showing the last snapshot.";
     }
 
     private InspectionSnapshot requireSnapshot() {
@@ -109,7 +102,7 @@ final class InspectorApi {
     static String report(InspectionSnapshot snapshot) {
         Map<String, Object> responses = new LinkedHashMap<>();
         responses.put("time", Instant.now().toString());
-        responses.put("state", status(snapshot, null));
+        responses.put("state", status(snapshot));
         responses.put("members", snapshot.members());
         responses.put("views", snapshot.views());
         responses.put("events", snapshot.events());
@@ -117,8 +110,8 @@ final class InspectorApi {
         return Dashboard.standalone(responses);
     }
 
-    private static ServerStatus status(InspectionSnapshot snapshot, @Nullable String error) {
-        return new ServerStatus(snapshot.system(), snapshot.source(), snapshot.warnings(), true, null, error);
+    private static ServerStatus status(InspectionSnapshot snapshot) {
+        return new ServerStatus(snapshot.system(), snapshot.source(), snapshot.warnings(), true, null, null);
     }
 
     private static MemberEvidence evidence(InspectionSnapshot snapshot, MemberInfo member) {

@@ -114,6 +114,7 @@ final class RedisInspector {
         return new InspectionSnapshot(
                 "Redis",
                 seed.toString(),
+                ClusterHealth.unknown("TODO"),
                 members,
                 MemberView.ofLists(views, List.of()),
                 warnings(lines, responses, names),

@@ -158,7 +158,7 @@ final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseabl
         suspicions.forEach((name, reports) -> views.add(MemberView.of(name, reports)));
         synchronized (events) {
             return new InspectionSnapshot(
-                    "Redis", contact.toString(), infos, views, node.warnings(), List.copyOf(events));
+                    "Redis", contact.toString(), ClusterHealth.unknown("TODO"), infos, views, node.warnings(), List.copyOf(events));
         }
     }
 

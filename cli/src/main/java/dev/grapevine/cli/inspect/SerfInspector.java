@@ -95,7 +95,7 @@ final class SerfInspector {
         for (PushPullState.Slot slot : recent)
             for (PushPullState.BufferedEvent event : slot.events()) events.add(toEvent(slot.lTime(), event, isConsul));
         return new InspectionSnapshot(
-                isConsul ? "Consul" : "Serf", format(seed), members, views(alive, nodes), List.of(), events);
+                isConsul ? "Consul" : "Serf", format(seed), ClusterHealth.unknown("TODO"), members, views(alive, nodes), List.of(), events);
     }
 
     private static ClusterEvent toEvent(long lTime, PushPullState.BufferedEvent event, boolean isConsul) {

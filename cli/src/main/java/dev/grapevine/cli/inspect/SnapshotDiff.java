@@ -32,7 +32,7 @@ final class SnapshotDiff implements InspectOptions.SnapshotSource {
         List<ClusterEvent> combined = new ArrayList<>(current.events());
         combined.addAll(events);
         return new InspectionSnapshot(
-                current.system(), current.source(), current.members(), current.views(), current.warnings(), combined);
+                current.system(), current.source(), current.health(), current.members(), current.views(), current.warnings(), combined);
     }
 
     private void compare(InspectionSnapshot previous, InspectionSnapshot current) {

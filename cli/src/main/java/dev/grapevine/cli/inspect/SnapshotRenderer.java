@@ -20,10 +20,13 @@ final class SnapshotRenderer {
     static Page render(InspectionSnapshot snapshot) {
         Map<String, Long> counts = snapshot.members().stream()
                 .collect(Collectors.groupingBy(MemberInfo::status, LinkedHashMap::new, Collectors.counting()));
-        Page page = new Page(snapshot.system() + " cluster via " + snapshot.source() + ": "
+        Page page = new Page(snapshot.health().describe(snapshot.system()).replace('\n', ' '));
+        page.text("Via " + snapshot.source() + ": "
                 + counts.entrySet().stream()
                         .map(entry -> entry.getValue() + " " + entry.getKey())
                         .collect(Collectors.joining(", ")));
+        if (!snapshot.warnings().isEmpty()) page.plain("\n" + Output.bold("Warnings"));
+        for (String warning : snapshot.warnings()) page.text(warning);
         page.table(
                 "Members",
                 List.of("name", "status", "address", "RTT, ms", "tags"),
@@ -39,8 +42,6 @@ final class SnapshotRenderer {
                                         .collect(Collectors.joining(" "))))
                         .toList());
         addViews(page, snapshot.views());
-        if (!snapshot.warnings().isEmpty()) page.plain("\n" + Output.bold("Warnings"));
-        for (String warning : snapshot.warnings()) page.text(warning);
         addEvents(page, snapshot.events());
         return page;
     }

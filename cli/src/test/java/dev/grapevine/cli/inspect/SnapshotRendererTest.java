@@ -36,7 +36,7 @@ class SnapshotRendererTest {
         MemberInfo hostile =
                 new MemberInfo("a\u001b]0;title\u0007b", "10.0.0.1:1", "alive", Map.of("tag", "\u009b2J\u001b[2J"));
         InspectionSnapshot snapshot =
-                new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(hostile), List.of(), List.of(), List.of());
+                new InspectionSnapshot("Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(hostile), List.of(), List.of(), List.of());
         assertThat(printed(snapshot)).contains("a?]0;title?b").doesNotContain("\u001b", "\u009b");
         assertThat(printed(snapshot, "--json")).contains("\\u009b2J").doesNotContain("\u001b", "\u009b");
     }
@@ -58,7 +58,7 @@ class SnapshotRendererTest {
         List<ClusterEvent> events =
                 List.of(new ClusterEvent("", "event", "a\nforged", "b\nforged", List.of("c\nforged")));
         InspectionSnapshot snapshot =
-                new InspectionSnapshot("Serf", "10.0.0.1:1", members, List.of(), List.of(), events);
+                new InspectionSnapshot("Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), members, List.of(), List.of(), events);
         assertThat(printed(snapshot).lines())
                 .noneMatch(line -> line.startsWith("forged"))
                 .filteredOn(line -> line.length() > 100)
@@ -71,7 +71,7 @@ class SnapshotRendererTest {
                 MemberView.of("a", Map.of("c", "failed")),
                 MemberView.of("b", Map.of("c", "suspect")),
                 MemberView.unreachable("c", "refused"));
-        assertThat(printed(new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(), views, List.of(), List.of())))
+        assertThat(printed(new InspectionSnapshot("Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(), views, List.of(), List.of())))
                 .containsPattern("member +seen by a +seen by b\\Rc +failed +suspect")
                 .contains("No response from c: refused");
     }
@@ -85,7 +85,7 @@ class SnapshotRendererTest {
                 "a majority declared b failed",
                 List.of("a suspected it", "c too"));
         InspectionSnapshot snapshot =
-                new InspectionSnapshot("Redis", "10.0.0.1:1", List.of(), List.of(), List.of(), List.of(failed));
+                new InspectionSnapshot("Redis", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(), List.of(), List.of(), List.of(failed));
         assertThat(printed(snapshot))
                 .containsSubsequence("2026-01-01T00:00:00Z", "a majority declared b failed", "a suspected it", "c too");
     }

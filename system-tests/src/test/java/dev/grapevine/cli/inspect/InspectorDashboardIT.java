@@ -29,7 +29,7 @@ import redis.clients.jedis.Jedis;
 @Timeout(120)
 class InspectorDashboardIT {
     private static InspectionSnapshot snapshotOf(MemberInfo... members) {
-        return new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(members), List.of(), List.of(), List.of());
+        return new InspectionSnapshot("Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(members), List.of(), List.of(), List.of());
     }
 
     private static MemberInfo member(String name, String status, String role) {
@@ -71,7 +71,7 @@ class InspectorDashboardIT {
             List<MemberView> views = List.of(MemberView.of("m1", Map.of(hostile, "failed")));
             Files.writeString(
                     report,
-                    InspectorApi.report(new InspectionSnapshot("Serf", "m1", many, views, List.of(), List.of())));
+                    InspectorApi.report(new InspectionSnapshot("Serf", "m1", ClusterHealth.unknown("a test"), many, views, List.of(), List.of())));
             browser.page().navigate(report.toUri().toString());
             browser.awaitText("#summary", "1 failed, 999 alive");
             assertThat(browser.page().locator("#map .dot").count()).isEqualTo(999);
