@@ -18,15 +18,18 @@ export function MembershipViews({ isAgent }) {
   const views = resource.data.filter(view => !view.error).sort((x, y) => y.members.length - x.members.length);
   const responding = views.reduce((sum, view) => sum + view.members.length, 0);
   const suspected = [...new Set(views.flatMap(view => Object.keys(view.suspicions)))].sort();
+  const inferred = views.reduce((sum, view) => sum + (view.inferred ? view.members.length : 0), 0);
   const shown = views.slice(0, columns);
   return panel('views', 'Membership views',
     p({ id: 'views-hint', class: 'hint' }, resource.error ? 'Out of date: ' + resource.error
+      : inferred ? 'Inferred, not reported: the view of ' + inferred + ' of ' + responding + ' responding members. '
+        + (suspected.length ? 'A row per suspected member.' : 'There is no sign of a suspicion, but there may be one.')
       : suspected.length ? 'A row per suspected member, a column per group of members that agree.'
       : responding === 1 ? 'The only responding member sees every member as alive.'
       : responding ? 'All ' + responding + ' responding members agree that every member is alive.' : ''),
     moreColumns(views.length),
     div({ class: 'scroll', tabIndex: suspected.length ? 0 : -1 },
-      grid('views', ['member', ...shown.map(view => group(view.members))], suspected.slice(0, rows).map(name => tr({ key: name },
+      grid('views', ['member', ...shown.map(view => view.inferred ? div(group(view.members), ' (inferred)') : group(view.members))], suspected.slice(0, rows).map(name => tr({ key: name },
         td({ class: 'name' }, memberLink(name)),
         shown.map(({ suspicions }) => td(status(Object.hasOwn(suspicions, name) ? suspicions[name] : 'alive'))))))),
     moreRows(suspected.length),

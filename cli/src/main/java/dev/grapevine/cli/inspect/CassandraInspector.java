@@ -169,10 +169,11 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
             String node = entry.node().toString();
             views.add(
                     failure == null
-                            ? MemberView.of(node, suspicions(entry, cluster.endpoints()))
+                            ? MemberView.inferred(node, suspicions(entry, cluster.endpoints()))
                             : MemberView.unreachable(node, failure.message()));
         }
-        return new InspectionSnapshot("Cassandra", source, ClusterHealth.unknown("TODO"), members, views, warnings(cluster), events);
+        return new InspectionSnapshot(
+                "Cassandra", source, ClusterHealth.unknown("TODO"), members, views, warnings(cluster), events);
     }
 
     private static String status(Endpoint endpoint) {

@@ -67,7 +67,10 @@ record InspectionSnapshot(
         for (MemberView view : views)
             if (view.error().isEmpty())
                 reportersByStatus
-                        .computeIfAbsent(view.suspicions().getOrDefault(member, "alive"), key -> new ArrayList<>())
+                        .computeIfAbsent(
+                                view.suspicions().getOrDefault(member, "alive")
+                                        + (view.inferred() ? " (inferred)" : ""),
+                                key -> new ArrayList<>())
                         .addAll(view.members());
         List<String> lines = new ArrayList<>();
         reportersByStatus.forEach((status, reporters) -> lines.add(status + " in the view of "

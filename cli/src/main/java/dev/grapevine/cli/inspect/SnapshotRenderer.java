@@ -56,7 +56,14 @@ final class SnapshotRenderer {
     private static void addViews(Page page, List<MemberView> views) {
         TreeSet<String> suspected = new TreeSet<>();
         for (MemberView view : views) suspected.addAll(view.suspicions().keySet());
-        if (suspected.isEmpty() && views.size() == 1 && views.getFirst().error().isEmpty()) {
+        List<String> inferred = views.stream()
+                .filter(MemberView::inferred)
+                .flatMap(view -> view.members().stream())
+                .toList();
+        if (suspected.isEmpty()
+                && inferred.isEmpty()
+                && views.size() == 1
+                && views.getFirst().error().isEmpty()) {
             int responding = views.getFirst().members().size();
             page.text(
                     responding == 1
@@ -67,7 +74,8 @@ final class SnapshotRenderer {
         List<MemberView> responses =
                 views.stream().filter(view -> view.error().isEmpty()).toList();
         List<String> columns = new ArrayList<>(List.of("member"));
-        for (MemberView view : responses) columns.add("seen by " + abbreviate(view.members()));
+        for (MemberView view : responses)
+            columns.add((view.inferred() ? "inferred for " : "seen by ") + abbreviate(view.members()));
         List<List<String>> rows = new ArrayList<>();
         for (String name : suspected) {
             List<String> row = new ArrayList<>(List.of(name));
@@ -75,6 +83,10 @@ final class SnapshotRenderer {
             rows.add(row);
         }
         page.table("Membership views", columns, rows);
+        if (!inferred.isEmpty())
+            page.text(("Inferred, not reported: the view of " + abbreviate(inferred) + "."
+                            + (suspected.isEmpty() ? " There is no sign of a suspicion, but there may be one." : ""))
+                    .replace('\n', ' '));
         for (MemberView view : views)
             if (!view.error().isEmpty())
                 page.text(("No response from " + String.join(", ", view.members()) + ": " + view.error())

@@ -35,8 +35,14 @@ class SnapshotRendererTest {
     void escapeSequencesFromPeersAreSanitized() {
         MemberInfo hostile =
                 new MemberInfo("a\u001b]0;title\u0007b", "10.0.0.1:1", "alive", Map.of("tag", "\u009b2J\u001b[2J"));
-        InspectionSnapshot snapshot =
-                new InspectionSnapshot("Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(hostile), List.of(), List.of(), List.of());
+        InspectionSnapshot snapshot = new InspectionSnapshot(
+                "Serf",
+                "10.0.0.1:1",
+                ClusterHealth.unknown("a test"),
+                List.of(hostile),
+                List.of(),
+                List.of(),
+                List.of());
         assertThat(printed(snapshot)).contains("a?]0;title?b").doesNotContain("\u001b", "\u009b");
         assertThat(printed(snapshot, "--json")).contains("\\u009b2J").doesNotContain("\u001b", "\u009b");
     }
@@ -57,8 +63,8 @@ class SnapshotRendererTest {
                 .toList();
         List<ClusterEvent> events =
                 List.of(new ClusterEvent("", "event", "a\nforged", "b\nforged", List.of("c\nforged")));
-        InspectionSnapshot snapshot =
-                new InspectionSnapshot("Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), members, List.of(), List.of(), events);
+        InspectionSnapshot snapshot = new InspectionSnapshot(
+                "Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), members, List.of(), List.of(), events);
         assertThat(printed(snapshot).lines())
                 .noneMatch(line -> line.startsWith("forged"))
                 .filteredOn(line -> line.length() > 100)
@@ -71,9 +77,34 @@ class SnapshotRendererTest {
                 MemberView.of("a", Map.of("c", "failed")),
                 MemberView.of("b", Map.of("c", "suspect")),
                 MemberView.unreachable("c", "refused"));
-        assertThat(printed(new InspectionSnapshot("Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(), views, List.of(), List.of())))
+        assertThat(printed(new InspectionSnapshot(
+                        "Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(), views, List.of(), List.of())))
                 .containsPattern("member +seen by a +seen by b\\Rc +failed +suspect")
                 .contains("No response from c: refused");
+    }
+
+    private static InspectionSnapshot withViews(MemberView... views) {
+        return new InspectionSnapshot(
+                "Cassandra", "a", ClusterHealth.unknown("a test"), List.of(), List.of(views), List.of(), List.of());
+    }
+
+    @Test
+    void aGuessIsNeverCalledAgreement() {
+        assertThat(printed(withViews(MemberView.inferred("a", Map.of()), MemberView.inferred("b", Map.of()))))
+                .contains("Inferred, not reported: the view of a, b.")
+                .doesNotContain("agree");
+    }
+
+    @Test
+    void aGuessIsNotMergedWithAnEqualReport() {
+        InspectionSnapshot snapshot =
+                withViews(MemberView.of("a", Map.of("c", "failed")), MemberView.inferred("b", Map.of("c", "failed")));
+        assertThat(printed(snapshot)).containsPattern("member +seen by a +inferred for b");
+        assertThat(snapshot.reportsOn("c"))
+                .containsExactly("failed in the view of a", "failed (inferred) in the view of b");
+        assertThat(InspectorApi.report(snapshot))
+                .containsOnlyOnce("\"inferred\":true")
+                .doesNotContain("\"inferred\":false");
     }
 
     @Test
@@ -84,8 +115,14 @@ class SnapshotRendererTest {
                 "b",
                 "a majority declared b failed",
                 List.of("a suspected it", "c too"));
-        InspectionSnapshot snapshot =
-                new InspectionSnapshot("Redis", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(), List.of(), List.of(), List.of(failed));
+        InspectionSnapshot snapshot = new InspectionSnapshot(
+                "Redis",
+                "10.0.0.1:1",
+                ClusterHealth.unknown("a test"),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(failed));
         assertThat(printed(snapshot))
                 .containsSubsequence("2026-01-01T00:00:00Z", "a majority declared b failed", "a suspected it", "c too");
     }

@@ -29,7 +29,14 @@ import redis.clients.jedis.Jedis;
 @Timeout(120)
 class InspectorDashboardIT {
     private static InspectionSnapshot snapshotOf(MemberInfo... members) {
-        return new InspectionSnapshot("Serf", "10.0.0.1:1", ClusterHealth.unknown("a test"), List.of(members), List.of(), List.of(), List.of());
+        return new InspectionSnapshot(
+                "Serf",
+                "10.0.0.1:1",
+                ClusterHealth.unknown("a test"),
+                List.of(members),
+                List.of(),
+                List.of(),
+                List.of());
     }
 
     private static MemberInfo member(String name, String status, String role) {
@@ -68,12 +75,16 @@ class InspectorDashboardIT {
             List<MemberInfo> many = new ArrayList<>(List.of(member(hostile, "failed", "web")));
             for (int i = 1; i < 1_000; i++)
                 many.add(new MemberInfo("m" + i, "10.0.0.1:" + i, "alive", Map.of(), i / 9.0));
-            List<MemberView> views = List.of(MemberView.of("m1", Map.of(hostile, "failed")));
+            List<MemberView> views =
+                    List.of(MemberView.of("m1", Map.of(hostile, "failed")), MemberView.inferred("m2", Map.of()));
             Files.writeString(
                     report,
-                    InspectorApi.report(new InspectionSnapshot("Serf", "m1", ClusterHealth.unknown("a test"), many, views, List.of(), List.of())));
+                    InspectorApi.report(new InspectionSnapshot(
+                            "Serf", "m1", ClusterHealth.unknown("a test"), many, views, List.of(), List.of())));
             browser.page().navigate(report.toUri().toString());
             browser.awaitText("#summary", "1 failed, 999 alive");
+            browser.awaitText("#views-hint", "Inferred, not reported: the view of 1 of 2");
+            browser.awaitText("#views", "m2 (inferred)");
             assertThat(browser.page().locator("#map .dot").count()).isEqualTo(999);
             browser.page().locator("#members-rest button").first().click();
             browser.awaitText("#members", "m999");
