@@ -171,6 +171,7 @@ final class RealCluster implements AutoCloseable {
         step("failure detection", DETECTION_LIMIT, this::assertAllKnowEachOther);
         perform(last, "put 200 100", "replicated");
         MemberProcess restarted = launch(VICTIM);
+        restarted.ask("name"); // as in start(): the time that a JVM needs to start is not part of the sync
         perform(restarted, "sync", "ready");
         perform(restarted, "keys", 402);
         step("rejoin", this::assertAllKnowEachOther);
