@@ -314,7 +314,7 @@
       <properties><jazzer.hooks>true</jazzer.hooks></properties>
     </profile>
     <profile>
-      <!-- ./verify turns this on. It is off otherwise because instrumentation slows the simulations down. -->
+      <!-- ./verify turns this on if asked for coverage. It is off otherwise because instrumentation slows the simulations down. -->
       <id>coverage</id>
       <properties><jacoco.skip>false</jacoco.skip></properties>
     </profile>
