@@ -88,9 +88,12 @@ final class BroadcastQueue {
         return Math.max(limit(n), Math.min(n - 1, 3 * retransmitMult));
     }
 
-    /** Returns whether a message has used less than half its retransmit limit, so that most nodes still lack it. */
+    /**
+     * Returns whether some node may well lack a message. When every node has sent ln(n) + c copies, one is still missed
+     * with a probability of about e^-c, here 2 %.
+     */
     boolean hasUrgent(int n) {
-        return !broadcasts.isEmpty() && broadcasts.first().transmits < limit(n) / 2;
+        return !broadcasts.isEmpty() && broadcasts.first().transmits < Math.min(limit(n), Math.log(n) + 4);
     }
 
     int size() {
@@ -160,10 +163,10 @@ final class BroadcastQueue {
         return used;
     }
 
-    /** Like {@link #take}, but does not count the transmissions. Used for recipients that may be dead. */
-    int peek(int overheadBytes, int budgetBytes, List<Bytes> into) {
+    /** Like {@link #take}, but does not count the transmissions. */
+    int peek(long skipped, int overheadBytes, int budgetBytes, List<Bytes> into) {
         List<Broadcast> selected = new ArrayList<>();
-        int used = select(broadcast -> true, overheadBytes, budgetBytes, selected);
+        int used = select(broadcast -> broadcast.id >= skipped, overheadBytes, budgetBytes, selected);
         for (Broadcast broadcast : selected) into.add(broadcast.message);
         return used;
     }

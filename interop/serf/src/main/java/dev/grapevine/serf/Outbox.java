@@ -76,7 +76,7 @@ final class Outbox {
         List<Bytes> parts = new ArrayList<>();
         parts.add(first);
         int budget = PACKET_BYTES - first.size() - COMPOUND_HEADER_BYTES - codec.overheadBytes();
-        if (context.nodes.containsAddress(to)) fill(to, n, null, budget, parts);
+        if (context.nodes.containsAddress(to)) fill(to, n, null, true, budget, parts);
         send(to, parts, false);
     }
 
@@ -107,7 +107,7 @@ final class Outbox {
         int budget = PACKET_BYTES - COMPOUND_HEADER_BYTES - codec.overheadBytes();
         for (Node target : targets) {
             List<Bytes> parts = new ArrayList<>();
-            fill(target.address.address(), n, targets.size() > 1 ? target.name : null, budget, parts);
+            fill(target.address.address(), n, targets.size() > 1 ? target.name : null, false, budget, parts);
             if (parts.isEmpty()) continue;
             send(target.address.address(), parts, target.versions.protocolMax() >= 5);
         }
@@ -117,10 +117,10 @@ final class Outbox {
     void gossipToDead(Node target) {
         int budget = PACKET_BYTES - COMPOUND_HEADER_BYTES - codec.overheadBytes();
         List<Bytes> parts = new ArrayList<>();
-        int used = queue.peek(COMPOUND_PART_BYTES, budget, parts);
+        int used = queue.peek(0, COMPOUND_PART_BYTES, budget, parts);
         List<Bytes> serfMessages = new ArrayList<>();
         for (BroadcastQueue serfQueue : context.queues)
-            used += serfQueue.peek(COMPOUND_PART_BYTES + 1, budget - used, serfMessages);
+            used += serfQueue.peek(0, COMPOUND_PART_BYTES + 1, budget - used, serfMessages);
         for (Bytes message : serfMessages) parts.add(userMessage(message));
         if (!parts.isEmpty()) send(target.address.address(), parts, target.versions.protocolMax() >= 5);
     }
@@ -130,24 +130,26 @@ final class Outbox {
      * large ones fit. memberlist gives membership strict priority: after a thousand joins it would fill every packet
      * for a minute, which delays events and lets a leaving node's dead message overtake its intent.
      */
-    private void fill(Address to, int n, @Nullable String recipient, int budget, List<Bytes> parts) {
+    private void fill(
+            Address to, int n, @Nullable String recipient, boolean piggybacked, int budget, List<Bytes> parts) {
         if (budget <= 0) return;
         int remaining = budget;
         if (context.queues.stream().anyMatch(serfQueue -> serfQueue.size() > 0))
-            remaining -= fillWithSerfMessages(to, n, (fills++ & 1) == 1 ? remaining : remaining / 2, parts);
+            remaining -=
+                    fillWithSerfMessages(to, n, piggybacked, (fills++ & 1) == 1 ? remaining : remaining / 2, parts);
         queue.take(n, recipient, COMPOUND_PART_BYTES, remaining, parts);
     }
 
-    private int fillWithSerfMessages(Address to, int n, int budget, List<Bytes> parts) {
+    /** A piggybacked copy is not counted: its recipient may have had one, and the last in the cycle would get none. */
+    private int fillWithSerfMessages(Address to, int n, boolean piggybacked, int budget, List<Bytes> parts) {
         List<Bytes> serfMessages = new ArrayList<>();
         int used = 0;
-        for (BroadcastQueue serfQueue : context.queues)
-            used += serfQueue.take(
-                    n,
-                    context.delegate.broadcastsToSkip(to, serfQueue),
-                    COMPOUND_PART_BYTES + 1,
-                    budget - used,
-                    serfMessages);
+        for (BroadcastQueue serfQueue : context.queues) {
+            long skipped = context.delegate.broadcastsToSkip(to, serfQueue);
+            used += piggybacked
+                    ? serfQueue.peek(skipped, COMPOUND_PART_BYTES + 1, budget - used, serfMessages)
+                    : serfQueue.take(n, skipped, COMPOUND_PART_BYTES + 1, budget - used, serfMessages);
+        }
         for (Bytes message : serfMessages) parts.add(userMessage(message));
         return used;
     }

@@ -8,8 +8,9 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
- * Selects nodes in round-robin order, reshuffled after each pass, so that a message sent k times reaches k distinct
- * nodes. memberlist picks gossip targets at random in each round, so some nodes get a message twice and others never.
+ * Selects nodes from a random cycle, so that a message sent k times reaches k distinct nodes (Doerr, Friedrich and
+ * Sauerwald, "Quasirandom Rumor Spreading", SODA 2008). memberlist picks gossip targets at random in each round, so some
+ * nodes get a message twice and others never. Reshuffling after a pass would do the same to a message that spans two.
  */
 final class RoundRobin {
     private final RandomGenerator random;
@@ -20,10 +21,11 @@ final class RoundRobin {
         this.random = random;
     }
 
-    /** Inserts a node at a random position in the rest of the current pass. */
+    /** Inserts a node at a random position of the cycle. */
     void add(Node node) {
-        order.add(node);
-        Collections.swap(order, position + random.nextInt(order.size() - position), order.size() - 1);
+        int index = random.nextInt(order.size() + 1);
+        order.add(index, node);
+        if (index < position) position++;
     }
 
     void removeAll(Set<Node> removed) {
@@ -34,14 +36,10 @@ final class RoundRobin {
     /** Returns the next {@code count} distinct nodes that match {@code filter}, or fewer if there are not enough. */
     List<Node> next(int count, Predicate<Node> filter) {
         List<Node> selected = new ArrayList<>(count);
-        // Scan at most the rest of this pass and one full pass.
-        for (int remaining = 2 * order.size() - position; remaining > 0 && selected.size() < count; remaining--) {
-            if (position == order.size()) {
-                Collections.shuffle(order, random);
-                position = 0;
-            }
+        for (int remaining = order.size(); remaining > 0 && selected.size() < count; remaining--) {
+            if (position == order.size()) position = 0;
             Node node = order.get(position++);
-            if (!selected.contains(node) && filter.test(node)) selected.add(node);
+            if (filter.test(node)) selected.add(node);
         }
         return selected;
     }

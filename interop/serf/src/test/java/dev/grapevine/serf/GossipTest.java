@@ -1,7 +1,9 @@
 package dev.grapevine.serf;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.memberlist.Versions;
@@ -16,11 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the choice of gossip targets and the retransmit limits. */
 class GossipTest {
     private static Node node(int index) {
-        return new Node(
-                "n" + index,
-                NodeAddress.of(dev.grapevine.core.Address.ipv4(0x7F00_0000 + index, 7946)),
-                null,
-                Versions.serf(5));
+        return new Node("n" + index, NodeAddress.of(Address.ipv4(0x7F00_0000 + index, 7946)), null, Versions.serf(5));
     }
 
     @Test
@@ -35,9 +33,10 @@ class GossipTest {
             for (int i = 0; i < 5; i++) receivers.addAll(order.next(2, node -> true));
             assertThat(receivers).hasSize(10);
         }
-        Set<Node> receivers = new LinkedHashSet<>(order.next(4, node -> true));
+        order.next(4, node -> true);
         Node late = node(10);
         order.add(late);
+        Set<Node> receivers = new LinkedHashSet<>(order.next(4, node -> true));
         receivers.addAll(order.next(7, node -> true));
         assertThat(receivers).hasSize(11);
         order.removeAll(Set.of(gone));
@@ -45,6 +44,28 @@ class GossipTest {
             assertThat(order.next(3, node -> true)).hasSize(3).doesNotContain(gone);
         assertThat(order.next(3, node -> node == late)).containsExactly(late);
         assertThat(order.next(3, node -> false)).isEmpty();
+    }
+
+    /** Real agents relay at random and can miss a member, so only the sender's own copies make delivery certain. */
+    @Test
+    void anEventIsSentDirectlyToEveryMemberOfASmallCluster() {
+        for (int size : new int[] {4, 7, 13}) {
+            TestCluster cluster = new TestCluster(size);
+            TestCluster.Member sender = cluster.add(
+                    TestCluster.settings("n1", TestCluster.address(1)).compression(false));
+            cluster.grow(size - 1);
+            cluster.run(30 * TestCluster.SECOND);
+            for (int i = 0; i < 100; i++) {
+                String name = "deploy-" + i;
+                Set<Address> receivers = new LinkedHashSet<>();
+                sender.onDatagramSent = (to, packet) -> {
+                    if (ISO_8859_1.decode(packet).toString().contains(name)) receivers.add(to);
+                };
+                cluster.command(sender, new SerfCommand.SendUserEvent(name, null, false));
+                cluster.run(1_370 * TestCluster.MILLI);
+                assertThat(receivers).as("%s among %d members", name, size).hasSize(size - 1);
+            }
+        }
     }
 
     @Test
@@ -69,7 +90,7 @@ class GossipTest {
         queue.add(Bytes.of(new byte[] {Message.ALIVE, 1}), "n1", null);
         queue.add(Bytes.of(new byte[] {Message.SUSPECT, 1}), "n1", null);
         List<Bytes> taken = new ArrayList<>();
-        queue.peek(2, 100, taken);
+        queue.peek(0, 2, 100, taken);
         queue.take(2, "n1", 2, 100, taken);
         assertThat(taken).hasSize(2); // the suspect message replaced the alive message, and the suspect must receive it
         assertThat(queue.size()).isZero();

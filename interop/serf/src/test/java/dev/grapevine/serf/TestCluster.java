@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -41,6 +42,7 @@ final class TestCluster {
         long datagrams;
         long bytes;
         long lastCommand;
+        BiConsumer<Address, ByteBuffer> onDatagramSent = (to, packet) -> {};
 
         Member(String name, Address address, SerfMachine machine, long startNanos) {
             this.name = name;
@@ -208,6 +210,7 @@ final class TestCluster {
         switch (effect) {
             case Effect.SendDatagram(Address to, ByteBuffer packet) -> {
                 from.datagrams++;
+                from.onDatagramSent.accept(to, packet.duplicate());
                 from.bytes += packet.remaining();
                 if (random.nextDouble() < loss) return;
                 ByteBuffer carried = copy(packet);

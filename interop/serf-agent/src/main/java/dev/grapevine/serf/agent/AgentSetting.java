@@ -29,7 +29,7 @@ record AgentSetting(String flag, String key, Kind kind, String argument, String 
      * Columns: flag, key, type, argument and help; rows are in help order. An argument that starts with {@code =} is
      * the default. Serf parses the first three durations first and reports the first invalid one. Serf has no {@code
      * -rpc-auth} flag; it is convenient where process arguments are private. {@code validate_node_names} has no effect,
-     * as in Serf.
+     * as in Serf. Nor has {@code MsgpackUseNewTimeFormat} (Serf 0.11), since no message contains a timestamp.
      */
     private static final String TABLE = """
                            |reconnect_interval        |DURATION|                |
@@ -76,6 +76,7 @@ record AgentSetting(String flag, String key, Kind kind, String argument, String 
                            |syslog_facility           |TEXT    |=LOCAL0         |
                            |statsite_addr             |TEXT    |                |
                            |statsd_addr               |TEXT    |                |
+                           |MsgpackUseNewTimeFormat   |SWITCH  |                |
         """;
 
     static final List<AgentSetting> ALL = TABLE.lines().map(AgentSetting::parse).toList();

@@ -65,7 +65,7 @@ class ConfigFilesTest {
     void compressionIsOnByDefault() throws Exception {
         assertThat(read(List.of()).compression()).isTrue();
         assertThat(read(List.of("-disable-compression")).compression()).isFalse();
-        String off = file("off.json", "{\"enable_compression\": false}");
+        String off = file("off.json", "{\"enable_compression\": false, \"MsgpackUseNewTimeFormat\": true}");
         assertThat(read(List.of("-config-file", off)).compression()).isFalse();
     }
 
