@@ -95,6 +95,7 @@ final class GrapevineEndpoints {
         return Response.json(new ServerStatus(
                 "Grapevine",
                 node.name(),
+                null,
                 health.reasons().stream().map(NodeHealth.Reason::message).toList(),
                 catalog.isReady(),
                 isolatedSince,

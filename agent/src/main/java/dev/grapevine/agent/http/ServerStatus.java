@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  * The response of {@code /v1/state}.
  *
  * @param system {@code Grapevine}, or the system that is being inspected
- * @param source the agent's name, or the address that an inspector contacts first
+ * @param source the agent's name, or the address of the node that supplied an inspector's member list
+ * @param health whether an inspected system works; null for an agent
  * @param warnings problems in the cluster that need an operator's attention
  * @param ready whether the initial sync has completed
  * @param isolatedSince since when no other member has responded, in ISO 8601; null if some do
@@ -16,7 +17,15 @@ import org.jspecify.annotations.Nullable;
 public record ServerStatus(
         String system,
         String source,
+        @Nullable Health health,
         List<String> warnings,
         boolean ready,
         @Nullable String isolatedSince,
-        @Nullable String error) {}
+        @Nullable String error) {
+    /**
+     * The first line of an inspector's output.
+     *
+     * @param status {@code healthy}, {@code degraded}, {@code down} or {@code unknown}
+     */
+    public record Health(String status, String message) {}
+}

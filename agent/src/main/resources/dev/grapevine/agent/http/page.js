@@ -47,7 +47,7 @@ const changesMembers = event => event.type === 'member' || event.kind.endsWith('
 function App() {
   const [route, setSearch] = useRoute();
   const state = useResource('state', { pollMillis: 2000, timeoutMillis: 5000, affectedBy: event => event.type === 'state' });
-  const { system, source, warnings = [] } = state.data ?? {};
+  const { system, source, health, warnings = [] } = state.data ?? {};
   const isAgent = system === 'Grapevine';
   // Each RTT costs the agent a lookup, so only the views that show them ask.
   const hasRtt = route.view === 'network' || route.view === 'members' && !route.name;
@@ -77,6 +77,7 @@ function App() {
       nav({ 'aria-label': 'Views' }, views.map(other => a({ href: href(other.path), 'aria-current': other === view ? 'page' : null }, other.title))),
       input({ id: 'search', type: 'search', placeholder: 'Search this view', 'aria-label': 'Search this view', value: route.search,
         disabled: route.view === 'network', onInput: event => setSearch(event.target.value) }),
+      health && !stale && p({ id: 'health', role: 'status', class: 'is-' + health.status }, health.message),
       p({ id: 'error', role: 'alert' }, stale)),
     main({ ref: content, tabIndex: -1 },
       !system ? progress(state)

@@ -1,16 +1,11 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
-import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Base64;
-import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -43,7 +38,10 @@ public final class InspectSerfCommand implements Callable<Integer> {
             description = "Any member, with its gossip port (not the RPC port); for Consul, 8301.")
     private String node = "";
 
-    @Option(names = "--key-file", paramLabel = "FILE", description = "The cluster's key in Base64, if it is encrypted.")
+    @Option(
+            names = "--key-file",
+            paramLabel = "FILE",
+            description = "The cluster's key in Base64, or an agent's keyring file. It is read again at each poll.")
     private @Nullable Path keyFile;
 
     @Option(names = "--label", paramLabel = "TEXT", description = "The cluster's label, if it has one.")
@@ -57,27 +55,9 @@ public final class InspectSerfCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        SerfInspector inspector = output.validated(() ->
-                new SerfInspector(new WireSettings(Bytes.utf8(label), false, 1), keys(), options.hasDashboard(output)));
+        SerfClient client =
+                output.validated(() -> new SerfClient(new WireSettings(Bytes.utf8(label), false, 1), keyFile));
         InetSocketAddress address = options.contactAddress(output, node, PORT);
-        return options.run(output, new SnapshotDiff(() -> inspector.snapshot(address)));
-    }
-
-    private Keyring keys() {
-        List<Bytes> keys = new ArrayList<>();
-        if (keyFile != null && !Files.isReadable(keyFile))
-            throw new IllegalArgumentException("cannot read the key file " + keyFile);
-        if (keyFile != null)
-            try {
-                byte[] key =
-                        Base64.getDecoder().decode(Files.readString(keyFile).strip());
-                if (key.length != 16 && key.length != 24 && key.length != 32)
-                    throw new IllegalArgumentException("it has " + key.length + " bytes");
-                keys.add(Bytes.of(key));
-            } catch (IOException | IllegalArgumentException e) {
-                throw new IllegalArgumentException("--key-file " + keyFile
-                        + " must contain a Base64 key of 16, 24 or 32 bytes: " + e.getMessage());
-            }
-        return new Keyring(keys);
+        return options.run(output, new SnapshotDiff(new SerfInspector(client, address, options.hasDashboard(output))));
     }
 }

@@ -111,7 +111,9 @@ final class InspectorApi {
     }
 
     private static ServerStatus status(InspectionSnapshot snapshot) {
-        return new ServerStatus(snapshot.system(), snapshot.source(), snapshot.warnings(), true, null, null);
+        ServerStatus.Health health = new ServerStatus.Health(
+                snapshot.health().status().toString(), snapshot.health().describe(snapshot.system()));
+        return new ServerStatus(snapshot.system(), snapshot.source(), health, snapshot.warnings(), true, null, null);
     }
 
     private static MemberEvidence evidence(InspectionSnapshot snapshot, MemberInfo member) {

@@ -4,33 +4,14 @@ import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.serf.PushPullState;
-import dev.grapevine.serf.SerfMessage;
-import dev.grapevine.serf.TagCodec;
-import dev.grapevine.serf.memberlist.Encryptor;
-import dev.grapevine.serf.memberlist.Keyring;
-import dev.grapevine.serf.memberlist.PacketCodec;
-import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.memberlist.PushPull.NodeState;
-import dev.grapevine.serf.memberlist.StreamCodec;
-import dev.grapevine.serf.memberlist.StreamDecoder;
-import dev.grapevine.serf.memberlist.StreamDecoder.Outcome;
-import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
-import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -38,64 +19,195 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Inspects a Serf cluster by running a push/pull with an empty local state, so that each member sends its state but
- * learns of no new node.
- */
-final class SerfInspector {
-    private static final int TIMEOUT_MILLIS = 5_000;
-    private static final long MAX_RESPONSE_NANOS = 30_000_000_000L; // for a complete response
+/** Inspects a Serf cluster: asks its members for their state, and combines what they report. */
+final class SerfInspector implements InspectOptions.SnapshotSource {
     private static final int MAX_QUERIED = 50; // per snapshot
-    private static final String[] STATUS = {"alive", "suspect", "failed", "left"};
 
-    private final WireSettings wire;
-    private final Keyring keys;
+    private final SerfClient client;
     private final @Nullable SerfRttEstimator rttEstimator;
+    private InetSocketAddress source;
+    private Map<String, SerfState.Member> known = Map.of();
 
-    /** Creates an inspector; {@code measureRtt} also fetches coordinates to estimate round-trip times. */
-    SerfInspector(WireSettings wire, Keyring keys, boolean measureRtt) {
-        this.wire = wire;
-        this.keys = keys;
-        this.rttEstimator = measureRtt ? new SerfRttEstimator(new PacketCodec(wire, newEncryptor())) : null;
+    /** The outcome of asking some members, by name. */
+    private record Responses(TreeMap<String, SerfState> states, TreeMap<String, String> errors) {
+        boolean contains(String name) {
+            return states.containsKey(name) || errors.containsKey(name);
+        }
+
+        int size() {
+            return states.size() + errors.size();
+        }
     }
 
-    /** Returns a new encryptor, since it is not thread-safe and members are queried concurrently. */
-    private Encryptor newEncryptor() {
-        return new Encryptor(keys, new SecureRandom());
+    /** Creates an inspector; {@code measureRtt} also fetches coordinates to estimate round-trip times. */
+    SerfInspector(SerfClient client, InetSocketAddress firstContact, boolean measureRtt) {
+        this.client = client;
+        this.source = firstContact;
+        this.rttEstimator = measureRtt ? new SerfRttEstimator(client::newPacketCodec) : null;
     }
 
     /**
-     * Queries the seed and then the members that it lists.
+     * Queries the member that responded last time, and then the members that it lists or that were known before.
      *
-     * @throws IOException if the seed does not respond; the message suggests a remedy
+     * @throws IOException if no member responds; the message suggests a remedy
      */
-    InspectionSnapshot snapshot(InetSocketAddress seed) throws IOException, InterruptedException {
-        PushPull state = pushPull(seed);
-        List<NodeState> nodes =
-                state.nodes().stream().filter(SerfInspector::hasAddress).toList();
-        List<NodeState> alive = nodes.stream().filter(node -> node.state() <= 1).toList();
-        Map<String, InetSocketAddress> addresses = new TreeMap<>();
-        for (NodeState node : alive) addresses.put(node.name(), address(node));
-        Map<String, Double> millis = rttEstimator == null ? Map.of() : rttEstimator.estimate(seed, addresses);
-        Set<String> left = new HashSet<>(serf(state).leftMembers());
-        List<MemberInfo> members = new ArrayList<>();
-        for (NodeState node : nodes)
-            members.add(new MemberInfo(
-                    node.name(),
-                    format(address(node)),
-                    status(node, left),
-                    new TreeMap<>(TagCodec.decode(node.meta())),
-                    millis.get(node.name())));
-        members.sort(Comparator.comparing(MemberInfo::name));
-        List<PushPullState.Slot> recent = new ArrayList<>(serf(state).events());
-        recent.removeIf(slot -> slot == null || slot.events() == null);
-        recent.sort(Comparator.comparing(PushPullState.Slot::lTime));
+    @Override
+    public InspectionSnapshot snapshot() throws IOException, InterruptedException {
+        client.reloadKeys();
+        SerfState primary;
+        Responses responses = new Responses(new TreeMap<>(), new TreeMap<>());
+        try {
+            primary = fetchSource();
+            Map<String, SerfState.Member> candidates = new TreeMap<>(known);
+            primary.members().forEach((name, member) -> candidates.put(name, complete(name, member)));
+            query(candidates, responses);
+        } catch (IOException e) {
+            query(known, responses);
+            if (responses.states().isEmpty())
+                throw known.size() > 1 ? new IOException("no known member responds; " + e.getMessage(), e) : e;
+            Map.Entry<String, SerfState> first = responses.states().firstEntry();
+            primary = first.getValue();
+            source = Objects.requireNonNull(
+                    Objects.requireNonNull(known.get(first.getKey())).address());
+        }
+        query(merge(primary, responses), responses); // the responses may have named further members
+        known = merge(primary, responses);
+
+        List<MemberInfo> members = members();
         boolean isConsul = ConsulPool.isConsul(members);
         List<ClusterEvent> events = new ArrayList<>();
-        for (PushPullState.Slot slot : recent)
+        for (PushPullState.Slot slot : primary.events())
             for (PushPullState.BufferedEvent event : slot.events()) events.add(toEvent(slot.lTime(), event, isConsul));
+        ClusterHealth health = SerfHealth.of(members, responses.states(), responses.size());
         return new InspectionSnapshot(
-                isConsul ? "Consul" : "Serf", format(seed), ClusterHealth.unknown("TODO"), members, views(alive, nodes), List.of(), events);
+                isConsul ? "Consul" : "Serf",
+                SerfState.format(source),
+                isConsul ? ConsulPool.health(members, responses.states(), health) : health,
+                members,
+                views(responses),
+                List.of(),
+                events);
+    }
+
+    private SerfState fetchSource() throws IOException {
+        SerfState state = SerfState.of(client.pushPull(source));
+        if (!known.isEmpty()
+                && Collections.disjoint(known.keySet(), state.members().keySet()))
+            throw new IOException(SerfState.format(source) + " now belongs to another cluster");
+        return state;
+    }
+
+    /** Adds the last known address and tags to a member that is no longer gossiped with them. */
+    private SerfState.Member complete(String name, SerfState.Member member) {
+        SerfState.Member before = known.get(name);
+        return member.address() != null || before == null
+                ? member
+                : new SerfState.Member(member.status(), before.address(), before.tags());
+    }
+
+    /**
+     * Asks a sample of the members that have not been asked yet. It includes failed ones, which respond if they are on
+     * the other side of a split.
+     */
+    private void query(Map<String, SerfState.Member> candidates, Responses responses) throws InterruptedException {
+        List<Map.Entry<String, SerfState.Member>> alive = new ArrayList<>();
+        List<Map.Entry<String, SerfState.Member>> others = new ArrayList<>();
+        for (Map.Entry<String, SerfState.Member> entry : candidates.entrySet()) {
+            SerfState.Member member = entry.getValue();
+            if (member.address() != null && !member.status().equals("left") && !responses.contains(entry.getKey()))
+                (member.status().equals("alive") ? alive : others).add(entry);
+        }
+        Collections.shuffle(alive);
+        Collections.shuffle(others);
+        int reserved = Math.min(others.size(), MAX_QUERIED / 2);
+        List<Map.Entry<String, SerfState.Member>> sample = new ArrayList<>(others);
+        sample.addAll(reserved, alive);
+
+        Map<String, Future<SerfState>> pending = new TreeMap<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Map.Entry<String, SerfState.Member> entry :
+                    sample.subList(0, Math.min(MAX_QUERIED - responses.size(), sample.size())))
+                pending.put(
+                        entry.getKey(),
+                        threads.submit(() -> fetch(
+                                entry.getKey(),
+                                Objects.requireNonNull(entry.getValue().address()))));
+            for (Map.Entry<String, Future<SerfState>> entry : pending.entrySet())
+                try {
+                    responses.states().put(entry.getKey(), entry.getValue().get());
+                } catch (ExecutionException e) { // one bad response must not hide the others
+                    responses
+                            .errors()
+                            .put(
+                                    entry.getKey(),
+                                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e)
+                                            .getMessage()));
+                }
+        }
+    }
+
+    private SerfState fetch(String name, InetSocketAddress address) throws IOException {
+        SerfState state = SerfState.of(client.pushPull(address));
+        SerfState.Member self = state.members().get(name);
+        // A member that is leaving already lists itself as left.
+        if (self == null || !address.equals(self.address()) || self.status().equals("failed"))
+            throw new IOException("another node responds at " + SerfState.format(address));
+        return state;
+    }
+
+    /** Returns every member that some response lists, with the status that the evidence supports. */
+    private Map<String, SerfState.Member> merge(SerfState primary, Responses responses) {
+        List<SerfState> states = new ArrayList<>(List.of(primary));
+        states.addAll(responses.states().values());
+        Map<String, SerfState.Member> merged = new TreeMap<>();
+        for (SerfState state : states)
+            state.members()
+                    .forEach((name, member) -> merged.merge(
+                            name,
+                            member,
+                            (first, next) -> first.address() == null && next.address() != null
+                                    ? new SerfState.Member(first.status(), next.address(), next.tags())
+                                    : first));
+        merged.replaceAll((name, member) -> {
+            SerfState own = responses.states().get(name);
+            if (own != null) return Objects.requireNonNull(own.members().get(name));
+            SerfState.Member listed = complete(name, member);
+            return responses.errors().containsKey(name)
+                    ? new SerfState.Member(statusOfSilent(name, states), listed.address(), listed.tags())
+                    : listed;
+        });
+        return merged;
+    }
+
+    /** Returns the status of a member that does not respond. That others list it as alive may be out of date. */
+    private static String statusOfSilent(String name, List<SerfState> states) {
+        for (String status : List.of("left", "failed", "suspect"))
+            if (states.stream().anyMatch(state -> state.statusOf(name).equals(status))) return status;
+        return "unknown";
+    }
+
+    private List<MemberInfo> members() throws IOException {
+        Map<String, InetSocketAddress> alive = new TreeMap<>();
+        known.forEach((name, member) -> {
+            InetSocketAddress address = member.address();
+            if (address != null && member.status().equals("alive")) alive.put(name, address);
+        });
+        Map<String, Double> millis = rttEstimator == null ? Map.of() : rttEstimator.estimate(source, alive);
+        List<MemberInfo> members = new ArrayList<>();
+        known.forEach((name, member) -> members.add(new MemberInfo(
+                name, SerfState.format(member.address()), member.status(), member.tags(), millis.get(name))));
+        return members;
+    }
+
+    private List<MemberView> views(Responses responses) {
+        List<MemberView> views = new ArrayList<>();
+        responses.states().forEach((name, state) -> {
+            Map<String, String> statuses = new TreeMap<>();
+            state.members().forEach((other, member) -> statuses.put(other, member.status()));
+            views.add(MemberView.of(name, statuses));
+        });
+        responses.errors().forEach((name, error) -> views.add(MemberView.unreachable(name, error)));
+        return MemberView.ofLists(views, known.keySet());
     }
 
     private static ClusterEvent toEvent(long lTime, PushPullState.BufferedEvent event, boolean isConsul) {
@@ -103,97 +215,5 @@ final class SerfInspector {
         String evidence = "Lamport time " + lTime;
         ClusterEvent decoded = isConsul ? ConsulPool.decode(event.name(), payload, evidence) : null;
         return decoded != null ? decoded : ClusterEvent.userEvent("", event.name(), payload.asString(), evidence);
-    }
-
-    private List<MemberView> views(List<NodeState> members, List<NodeState> known) throws InterruptedException {
-        List<NodeState> sample = new ArrayList<>(members);
-        java.util.Collections.shuffle(sample);
-        List<Future<MemberView>> pending = new ArrayList<>();
-        List<MemberView> views = new ArrayList<>();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (NodeState node : sample.subList(0, Math.min(MAX_QUERIED, sample.size())))
-                pending.add(threads.submit(() -> view(node)));
-            for (Future<MemberView> future : pending) views.add(future.get());
-        } catch (ExecutionException e) {
-            throw new IllegalStateException(e.getCause());
-        }
-        views.sort(Comparator.comparing(view -> view.members().getFirst()));
-        return MemberView.ofLists(views, known.stream().map(NodeState::name).toList());
-    }
-
-    private MemberView view(NodeState member) {
-        try {
-            PushPull state = pushPull(address(member));
-            Set<String> left = new HashSet<>(serf(state).leftMembers());
-            Map<String, String> listed = new TreeMap<>();
-            for (NodeState node : state.nodes()) listed.put(node.name(), status(node, left));
-            return MemberView.of(member.name(), listed);
-        } catch (IOException | RuntimeException e) { // one bad response must not hide the others
-            return MemberView.unreachable(member.name(), String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static String status(NodeState node, Set<String> left) {
-        if (node.state() < 0 || node.state() >= STATUS.length) return "unknown";
-        // Serf reports a dead member as left if it announced a leave.
-        return node.state() == 2 && left.contains(node.name()) ? "left" : STATUS[(int) node.state()];
-    }
-
-    /** Returns whether the address is valid; members relay arbitrary bytes. */
-    private static boolean hasAddress(NodeState node) {
-        Bytes ip = node.addr();
-        return ip != null && (ip.size() == 4 || ip.size() == 16);
-    }
-
-    private static InetSocketAddress address(NodeState node) throws IOException {
-        Bytes ip = node.addr();
-        return new InetSocketAddress(InetAddress.getByAddress(ip == null ? new byte[4] : ip.array()), node.port());
-    }
-
-    private static PushPullState serf(PushPull state) {
-        return state.userState().size() > 0 && SerfMessage.decode(state.userState()) instanceof PushPullState serf
-                ? serf
-                : new PushPullState(0, 0, 0, Map.of(), List.of(), List.of());
-    }
-
-    private static String format(InetSocketAddress address) {
-        return address.toString().replaceFirst("^.*/", "");
-    }
-
-    private PushPull pushPull(InetSocketAddress address) throws IOException {
-        String member = format(address);
-        try (Socket socket = new Socket()) {
-            socket.connect(address, TIMEOUT_MILLIS);
-            socket.setSoTimeout(TIMEOUT_MILLIS);
-            StreamCodec codec = new StreamCodec(wire, newEncryptor());
-            Bytes request = codec.encode(new PushPull(false, List.of(), Bytes.EMPTY), true);
-            socket.getOutputStream().write(request.array());
-            StreamDecoder decoder = new StreamDecoder(codec, true);
-            byte[] buffer = new byte[1 << 16];
-            long start = System.nanoTime();
-            while (true) {
-                if (System.nanoTime() - start > MAX_RESPONSE_NANOS)
-                    throw new IOException(member + " did not finish its response in time");
-                int count = socket.getInputStream().read(buffer);
-                if (count < 0)
-                    throw new IOException(
-                            member + " closed the connection: it is not a Serf agent, or its key or label differs");
-                switch (decoder.feed(ByteBuffer.wrap(buffer, 0, count))) {
-                    case Outcome.Complete(PushPull state) -> {
-                        return state;
-                    }
-                    case Outcome.Complete(var other) ->
-                        throw new IOException(member + " sent an unexpected response: " + other);
-                    case Outcome.Invalid(String reason, String reply) ->
-                        throw new IOException(
-                                member + " sent an unreadable response (" + reason + "): see --key-file and --label");
-                    case Outcome.More more -> {}
-                }
-            }
-        } catch (ConnectException e) {
-            throw new IOException("nothing listens at " + member, e);
-        } catch (SocketTimeoutException e) {
-            throw new IOException(member + " did not respond within " + TIMEOUT_MILLIS / 1000 + " s", e);
-        }
     }
 }

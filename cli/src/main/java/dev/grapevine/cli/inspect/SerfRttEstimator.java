@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Estimates round-trip times between Serf members from their network coordinates. A member only sends its coordinate in
@@ -31,13 +32,13 @@ final class SerfRttEstimator {
     private static final int MAX_PINGS = 50; // per snapshot
     private static final int MAX_PACKET_BYTES = 65_536;
 
-    private final PacketCodec codec;
+    private final Supplier<PacketCodec> codecs;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Long> lastPingNanos = new HashMap<>();
     private final Map<String, Coordinate> coordinates = new TreeMap<>();
 
-    SerfRttEstimator(PacketCodec codec) {
-        this.codec = codec;
+    SerfRttEstimator(Supplier<PacketCodec> codecs) {
+        this.codecs = codecs;
     }
 
     /**
@@ -81,7 +82,7 @@ final class SerfRttEstimator {
                 Message.write(new Message.Ping(seqNo, name, null, 0, ""), ping);
                 if (ping.size() > MAX_PACKET_BYTES / 2) continue; // implausibly long name
                 ByteBuffer encoded = ByteBuffer.wrap(bytes);
-                codec.encode(ping.view(), false, encoded);
+                codecs.get().encode(ping.view(), false, encoded);
                 try {
                     socket.send(new DatagramPacket(bytes, encoded.position(), addresses.get(name)));
                     pending.put(seqNo, name);
@@ -106,7 +107,7 @@ final class SerfRttEstimator {
     private void read(ByteBuffer packet, Map<Long, String> pending) {
         List<Message> messages = new ArrayList<>();
         try {
-            codec.decode(packet, messages);
+            codecs.get().decode(packet, messages);
         } catch (MalformedMessageException e) {
             return;
         }

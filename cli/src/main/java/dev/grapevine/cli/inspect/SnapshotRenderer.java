@@ -93,7 +93,7 @@ final class SnapshotRenderer {
                         .replace('\n', ' '));
     }
 
-    private static String abbreviate(List<String> members) {
+    static String abbreviate(List<String> members) {
         return members.size() <= 3
                 ? String.join(", ", members)
                 : members.get(0) + ", " + members.get(1) + " and " + (members.size() - 2) + " more";

@@ -15,18 +15,30 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests views that real agents hold only briefly, using stub servers with fixed responses. */
 @Timeout(60)
 class SerfInspectorIT {
     private final WireSettings wire = new WireSettings(Bytes.EMPTY, false, 1);
     private final Keyring keys = new Keyring(List.of(Bytes.of(new byte[16])));
+
+    @TempDir
+    private Path folder;
+
+    private SerfInspector inspector(ServerSocket contact) throws IOException {
+        Path key = Files.writeString(folder.resolve("key"), Base64.getEncoder().encodeToString(new byte[16]));
+        return new SerfInspector(new SerfClient(wire, key), (InetSocketAddress) contact.getLocalSocketAddress(), false);
+    }
 
     @Test
     void aMemberMissingFromOneViewIsShownAsUnknown() throws Exception {
@@ -38,11 +50,9 @@ class SerfInspectorIT {
             all.add(alive("odd", divergent));
             respond(shared, all);
             respond(divergent, all.subList(1, all.size()));
-            SerfInspector inspector = new SerfInspector(wire, keys, false);
+            SerfInspector inspector = inspector(shared);
             for (int attempt = 0; attempt < 5; attempt++)
-                assertThat(inspector
-                                .snapshot(new InetSocketAddress(loopback, shared.getLocalPort()))
-                                .views())
+                assertThat(inspector.snapshot().views())
                         .filteredOn(view ->
                                 !view.suspicions().isEmpty() || !view.error().isEmpty())
                         .containsExactly(MemberView.of("odd", Map.of("m0", "unknown")));
@@ -54,8 +64,7 @@ class SerfInspectorIT {
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         try (ServerSocket port = new ServerSocket(0, 100, loopback)) {
             respond(port, List.of(alive("a", port), new NodeState("odd", Bytes.of(new byte[5]), 1, null, 1, 0, null)));
-            InspectionSnapshot view =
-                    new SerfInspector(wire, keys, false).snapshot(new InetSocketAddress(loopback, port.getLocalPort()));
+            InspectionSnapshot view = inspector(port).snapshot();
             assertThat(view.members())
                     .extracting(InspectionSnapshot.MemberInfo::name)
                     .containsExactly("a");

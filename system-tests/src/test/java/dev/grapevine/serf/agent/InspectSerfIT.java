@@ -1,5 +1,6 @@
 package dev.grapevine.serf.agent;
 
+import static dev.grapevine.serf.agent.SerfProcess.Kind.REAL;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,8 +11,10 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +28,8 @@ import tools.jackson.databind.json.JsonMapper;
 class InspectSerfIT {
     private static final String KEY = "AAECAwQFBgcICQoLDA0ODw==";
 
+    private static final String NEW_KEY = "EBESExQVFhcYGRobHB0eHw==";
+
     @AutoClose
     private final LoopbackAgents fixture = new LoopbackAgents();
 
@@ -36,7 +41,9 @@ class InspectSerfIT {
                 fixture.start(kind, "second", "-encrypt=" + KEY, "-join=" + fixture.ip(1), "-profile=local");
         first.awaitStatus("second", "alive", Duration.ofSeconds(60));
         Path key = Files.writeString(folder.resolve("key"), KEY);
-        assertThat(inspect(fixture.ip(1), key)).contains("role=web", "2 alive", "agree that every member is alive");
+        assertThat(inspect(0, fixture.ip(1), key))
+                .startsWith("Serf cluster is healthy")
+                .contains("role=web", "2 alive", "agree that every member is alive");
 
         try (RunningInspector inspector = new RunningInspector("serf", fixture.ip(1), "--key-file", key.toString())) {
             // A ping that times out on a busy machine is repeated after half a minute.
@@ -48,13 +55,37 @@ class InspectSerfIT {
                     .containsExactly(false, true);
             second.close();
             first.awaitStatus("second", "failed", Duration.ofSeconds(120));
-            inspector.await("/v1/why/second", "failed: " + fixture.ip(1) + ":7946 lists it as failed");
+            inspector.await("/v1/why/second", "failed in the view of first");
         }
-        assertThat(inspect(fixture.ip(1), key)).contains("1 failed", "Membership views");
+        assertThat(inspect(1, fixture.ip(1), key))
+                .startsWith("Serf cluster is degraded: 1 of 2 members is failed or cut off (second)");
         assertThat(first.members()).as("the inspector is not a member").hasSize(2);
     }
 
-    private static String inspect(String address, Path key) {
+    @Test
+    void followsAKeyRotationAndOutlivesItsFirstContact(@TempDir Path folder) throws Exception {
+        SerfProcess first = fixture.start(REAL, "first", "-encrypt=" + KEY, "-profile=local");
+        SerfProcess second =
+                fixture.start(REAL, "second", "-encrypt=" + KEY, "-join=" + fixture.ip(1), "-profile=local");
+        first.awaitAlive(2);
+        Path key = Files.writeString(folder.resolve("key"), KEY);
+        try (RunningInspector inspector = new RunningInspector("serf", fixture.ip(1), "--key-file", key.toString())) {
+            inspector.await("/v1/state", "is healthy");
+            for (String step : List.of("-install=" + NEW_KEY, "-use=" + NEW_KEY, "-remove=" + KEY))
+                assertThat(second.run(REAL, "keys", step).status()).isZero();
+            assertThat(inspector.await("/v1/state", "no known member responds"))
+                    .contains("health is unknown", "if the key was rotated");
+            assertThat(inspector.await("/v1/members", "second")).doesNotContain("alive");
+
+            Files.writeString(key, "[\"" + NEW_KEY + "\"]"); // the format of a keyring file
+            inspector.await("/v1/state", "is healthy");
+            first.kill();
+            assertThat(inspector.await("/v1/state", "failed or cut off (first)"))
+                    .contains(fixture.ip(2));
+        }
+    }
+
+    private static String inspect(int expectedCode, String address, Path key) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         int code = Main.run(
@@ -66,7 +97,7 @@ class InspectSerfIT {
                 "--once",
                 "--key-file",
                 key.toString());
-        assertThat(code).as(err.toString()).isZero();
+        assertThat(code).as(err.toString()).isEqualTo(expectedCode);
         return out.toString();
     }
 }

@@ -1,0 +1,117 @@
+package dev.grapevine.serf.agent;
+
+import static dev.grapevine.serf.agent.SerfProcess.Kind.REAL;
+import static dev.grapevine.system.Conditions.within;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.cli.Main;
+import dev.grapevine.cli.inspect.RunningInspector;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Breaks a cluster of five real Serf agents, and compares the inspector's output with {@code serf members}. */
+@Tag("long")
+@Timeout(300)
+class SerfOutageDrillIT {
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    @AutoClose
+    private final NamespacedAgents fixture = new NamespacedAgents();
+
+    private final List<SerfProcess> agents = new ArrayList<>();
+
+    @BeforeEach
+    void startCluster() throws Exception {
+        for (int host = 1; host <= 5; host++)
+            agents.add(fixture.start(host, REAL, "n" + host, "-profile=local", "-join=" + address(1)));
+        for (SerfProcess agent : agents) agent.awaitAlive(5);
+        inspect(0, 1);
+    }
+
+    @Test
+    void aMajorityIsDown() throws Exception {
+        for (SerfProcess agent : agents.subList(2, 5)) agent.kill();
+        assertThat(inspect(1, 1)).as("before the survivors have noticed").doesNotContain("is healthy");
+        for (SerfProcess survivor : agents.subList(0, 2))
+            for (String name : List.of("n3", "n4", "n5")) survivor.awaitStatus(name, "failed", LIMIT);
+        String expected = "Serf cluster is degraded: 3 of 5 members are failed or cut off (n3, n4, n5)";
+        assertThat(inspect(1, 1)).startsWith(expected);
+
+        // memberlist drops the dead, with their addresses, long before Serf does.
+        within(LIMIT).until(() -> !json(1).get("members").toString().contains(address(5)));
+        assertThat(inspect(1, 1)).startsWith(expected);
+        assertThat(statuses(1)).isEqualTo(agents.getFirst().statuses());
+    }
+
+    @Test
+    void theClusterIsSplit() throws Exception {
+        try (RunningInspector inspector = new RunningInspector("serf", address(1))) {
+            inspector.await("/v1/state", "is healthy");
+            fixture.network.cut(List.of(1, 2), List.of(3, 4, 5));
+            for (int i = 0; i < 5; i++)
+                for (int j = 0; j < 5; j++)
+                    if (i < 2 != j < 2) agents.get(i).awaitStatus("n" + (j + 1), "failed", LIMIT);
+            String split = "split into 2 groups that do not gossip with each other: (n1, n2), (n3, n4, n5)";
+            inspector.await("/v1/state", split);
+            assertThat(inspect(1, 1)).contains("is degraded");
+            assertThat(inspect(1, 5)).contains("is degraded");
+
+            within(LIMIT).until(() -> !json(1).get("members").toString().contains(address(5)));
+            inspector.await("/v1/state", split); // it remembers the addresses of the other side
+            fixture.network.heal(List.of(1, 2), List.of(3, 4, 5));
+            for (SerfProcess agent : agents) agent.awaitAlive(5, LIMIT);
+            inspector.await("/v1/state", "is healthy");
+        }
+    }
+
+    @Test
+    void theContactIsDown() throws Exception {
+        try (RunningInspector inspector = new RunningInspector("serf", address(1))) {
+            inspector.await("/v1/state", "is healthy");
+            agents.getFirst().kill();
+            agents.get(1).awaitStatus("n1", "failed", LIMIT);
+            inspector.await("/v1/state", "1 of 5 members is failed or cut off (n1)");
+            assertThat(inspect(1, 1)).contains("nothing listens at " + address(1));
+
+            assertThat(agents.get(1).run(REAL, "force-leave", "n1").status()).isZero();
+            inspector.await("/v1/state", "is healthy: all 4 members");
+        }
+    }
+
+    private String address(int host) {
+        return fixture.network.address(host);
+    }
+
+    private Map<String, String> statuses(int host) {
+        Map<String, String> statuses = new TreeMap<>();
+        for (JsonNode member : json(host).get("members"))
+            statuses.put(member.get("name").asString(), member.get("status").asString());
+        return statuses;
+    }
+
+    private JsonNode json(int host) {
+        StringWriter out = new StringWriter();
+        Main.run(new PrintWriter(out), new PrintWriter(out), "inspect", "serf", address(host), "--once", "--json");
+        return JsonMapper.shared().readTree(out.toString());
+    }
+
+    private String inspect(int expectedCode, int host) {
+        StringWriter out = new StringWriter();
+        int code = Main.run(new PrintWriter(out), new PrintWriter(out), "inspect", "serf", address(host), "--once");
+        System.out.println("$ grapevine inspect serf " + address(host) + " --once\n" + out);
+        assertThat(code).as(out.toString()).isEqualTo(expectedCode);
+        return out.toString();
+    }
+}
