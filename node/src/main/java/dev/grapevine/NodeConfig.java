@@ -12,8 +12,6 @@ import dev.grapevine.wire.EncryptionKeys;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -79,17 +77,10 @@ final class NodeConfig {
     }
 
     static byte[] parseKey(String text) {
-        String stripped = text.strip();
-        try {
-            byte[] key = stripped.length() == 2 * EncryptionKeys.KEY_BYTES
-                    ? HexFormat.of().parseHex(stripped)
-                    : Base64.getDecoder().decode(stripped);
-            if (key.length == EncryptionKeys.KEY_BYTES) return key;
-        } catch (IllegalArgumentException e) {
-            // Not passed on, since its message quotes the key.
-        }
-        throw new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; generate one with"
-                + " \"grapevine keygen\" or \"openssl rand -base64 32\"");
+        return EncryptionKeys.parse(text)
+                .orElseThrow(
+                        () -> new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; generate one with"
+                                + " \"grapevine keygen\" or \"openssl rand -base64 32\""));
     }
 
     /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */

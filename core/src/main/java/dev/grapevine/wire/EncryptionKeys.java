@@ -4,7 +4,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -32,6 +35,19 @@ public final class EncryptionKeys {
     /** Returns a keyring with one key. */
     public static EncryptionKeys of(byte[] key) {
         return new EncryptionKeys(List.of(keyOf(key)));
+    }
+
+    /** Returns the key in this text, which is Base64 or hexadecimal; empty unless it is a key of {@link #KEY_BYTES}. */
+    public static Optional<byte[]> parse(String text) {
+        String stripped = text.strip();
+        try {
+            byte[] key = stripped.length() == 2 * KEY_BYTES
+                    ? HexFormat.of().parseHex(stripped)
+                    : Base64.getDecoder().decode(stripped);
+            return key.length == KEY_BYTES ? Optional.of(key) : Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.empty(); // not passed on, since its message quotes the key
+        }
     }
 
     /** Returns a copy that can also decrypt with {@code key}. Idempotent. */

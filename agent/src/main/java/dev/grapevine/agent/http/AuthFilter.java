@@ -99,7 +99,6 @@ public final class AuthFilter {
                 .withHeaders(Map.of(
                         "X-Consul-Index", "1",
                         "X-Consul-LastContact", "0",
-                        "X-Consul-KnownLeader", "true",
                         "X-Consul-Results-Filtered-By-ACLs", "true"))
                 .writeTo(context);
         context.skipRemainingHandlers();

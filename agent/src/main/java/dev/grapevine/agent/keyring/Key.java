@@ -22,16 +22,9 @@ public final class Key {
      * @throws IllegalArgumentException if it is neither; the message does not quote the text
      */
     public static Key parse(String text) {
-        String stripped = text.strip();
-        try {
-            byte[] bytes = stripped.length() == 2 * EncryptionKeys.KEY_BYTES
-                    ? HexFormat.of().parseHex(stripped)
-                    : Base64.getDecoder().decode(stripped);
-            if (bytes.length == EncryptionKeys.KEY_BYTES) return new Key(bytes);
-        } catch (IllegalArgumentException e) {
-            // reported below
-        }
-        throw new IllegalArgumentException("key must be 32 bytes in Base64; generate one with \"grapevine keygen\"");
+        return new Key(EncryptionKeys.parse(text)
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "key must be 32 bytes in Base64; generate one with \"grapevine keygen\"")));
     }
 
     public String base64() {

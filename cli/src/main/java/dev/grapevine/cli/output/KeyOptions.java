@@ -6,10 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 
 /** Reads encryption keys from files or the environment, never from arguments, which other processes can see. */
@@ -17,7 +14,6 @@ public final class KeyOptions {
     public static final String VARIABLE = "GRAPEVINE_KEY";
     public static final String HELP =
             "A file with the cluster's key, or one key per line (default: the variable " + VARIABLE + ").";
-    private static final Pattern HEX = Pattern.compile("[0-9a-fA-F]{64}");
 
     @Option(names = "--key-file", paramLabel = "FILE", description = HELP)
     private List<Path> files = new ArrayList<>();
@@ -72,13 +68,8 @@ public final class KeyOptions {
      * @throws RecordingException if it is not a valid key
      */
     private static byte[] parse(String text, String source) {
-        if (HEX.matcher(text).matches()) return HexFormat.of().parseHex(text);
-        try {
-            byte[] key = Base64.getDecoder().decode(text);
-            if (key.length == EncryptionKeys.KEY_BYTES) return key;
-        } catch (IllegalArgumentException notBase64) {
-            // reported below
-        }
-        throw new RecordingException(source + ": a key is 32 bytes, 64 hexadecimal digits or 44 characters of Base64");
+        return EncryptionKeys.parse(text)
+                .orElseThrow(() -> new RecordingException(
+                        source + ": a key is 32 bytes, 64 hexadecimal digits or 44 characters of Base64"));
     }
 }
