@@ -27,11 +27,13 @@ final class MemberMain {
     private final Set<String> declaredFailed = new ConcurrentSkipListSet<>();
     private final AtomicInteger received = new AtomicInteger();
     private final Grapevine node;
+    private final Duration startTime;
     private final LwwMap map;
     private final Topic topic;
     private final Ring ring;
 
     private MemberMain(Grapevine.Builder builder) {
+        long startNanos = System.nanoTime();
         node = builder.start(starting -> {
             starting.rpc().onRequest("echo", request -> request.respond(request.bytes()));
             starting.onQuery(query -> query.respond("here"));
@@ -41,6 +43,7 @@ final class MemberMain {
                     declaredFailed.add(change.member().name());
             });
         });
+        startTime = Duration.ofNanos(System.nanoTime() - startNanos);
         map = node.state().lwwMap("map");
         topic = node.topic("topic");
         ring = node.ring("ring").quorum(3);
@@ -68,7 +71,7 @@ final class MemberMain {
 
     private Object perform(String[] words) {
         return switch (words[0]) {
-            case "name" -> node.name();
+            case "start" -> startTime;
             case "sync" -> node.initialSync(LIMIT).thenApply(done -> "ready").join();
             case "live" ->
                 node.members().stream().filter(Member::isLive).map(Member::name).toList();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 /** A running {@link MemberMain}. Closing kills it. */
 final class MemberProcess implements AutoCloseable {
     private static final String ANSWER = "answer ";
+    private static final Duration JVM_START_LIMIT = Duration.ofMinutes(1);
 
     private final String name;
     private final Process process;
@@ -34,10 +36,21 @@ final class MemberProcess implements AutoCloseable {
         return log.toString();
     }
 
+    /** Waits until the node has started. The limit applies to that, and not to the start of its JVM. */
+    void awaitStart() throws InterruptedException {
+        assertThat(Duration.parse(ask("start", JVM_START_LIMIT)))
+                .as("the start of %s", name)
+                .isLessThan(MemberMain.LIMIT);
+    }
+
     /** Sends a command and returns its answer, which must come within the limit. */
     String ask(String command) throws InterruptedException {
+        return ask(command, MemberMain.LIMIT);
+    }
+
+    private String ask(String command, Duration limit) throws InterruptedException {
         commands.println(command);
-        String answer = answers.poll(MemberMain.LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+        String answer = answers.poll(limit.toMillis(), TimeUnit.MILLISECONDS);
         assertThat(answer).as("the answer of %s to \"%s\"", name, command).isNotNull();
         return answer;
     }

@@ -97,7 +97,7 @@ final class RealCluster implements AutoCloseable {
     /** Starts all members, and waits until their {@code start()} has returned. */
     void start() throws Exception {
         for (int host : HOSTS) launch(host);
-        for (MemberProcess member : members.values()) member.ask("name");
+        for (MemberProcess member : members.values()) member.awaitStart();
     }
 
     private MemberProcess launch(int host) throws IOException {
@@ -171,7 +171,7 @@ final class RealCluster implements AutoCloseable {
         step("failure detection", DETECTION_LIMIT, this::assertAllKnowEachOther);
         perform(last, "put 200 100", "replicated");
         MemberProcess restarted = launch(VICTIM);
-        restarted.ask("name"); // as in start(): the time that a JVM needs to start is not part of the sync
+        restarted.awaitStart();
         perform(restarted, "sync", "ready");
         perform(restarted, "keys", 402);
         step("rejoin", this::assertAllKnowEachOther);
