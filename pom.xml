@@ -69,6 +69,7 @@
     <dnsjava.version>3.7.1</dnsjava.version>
     <kubernetes-client.version>27.0.1</kubernetes-client.version>
     <jedis.version>8.0.2</jedis.version>
+    <lettuce.version>7.8.0.RELEASE</lettuce.version>
     <jib.version>3.5.2</jib.version>
     <jmh.version>1.37</jmh.version>
     <error-prone.version>2.52.0</error-prone.version>
@@ -102,6 +103,7 @@
     <consul.version>1.7.3</consul.version>
     <nomad.version>1.11.3</nomad.version>
     <traefik.version>3.7.1</traefik.version>
+    <valkey-server.version>9.1.0</valkey-server.version>
     <javalin.version>7.3.0</javalin.version>
     <jetty.version>12.1.15</jetty.version> <!-- Javalin's -->
     <grpc.version>1.85.1</grpc.version>
@@ -145,6 +147,7 @@
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
+      <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>${lettuce.version}</version></dependency>
       <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><version>${jedis.version}</version></dependency>
       <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId><version>${dnsjava.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>

@@ -1,109 +1,93 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.agent.http.ClusterEvent;
-import dev.grapevine.agent.http.MemberView;
-import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
-import dev.grapevine.cli.inspect.RedisInspector.NodeLine;
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent;
-import dev.grapevine.redis.RedisMember;
-import dev.grapevine.redis.bus.Flags;
+import dev.grapevine.redis.RedisSettings;
 import dev.grapevine.redis.node.RedisNode;
 import dev.grapevine.redis.node.RedisNodeBuilder;
 import java.io.IOException;
-import java.security.NoSuchAlgorithmException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLContext;
-import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Joins a Redis cluster as an observer. The bus has no graceful leave, so the other nodes would list a stopped observer
- * as failed permanently. It therefore sends {@code CLUSTER FORGET} to all nodes before stopping, and does not join
- * unless it is allowed to.
+ * Joins a Redis cluster as an observer, and adds the events on the bus to what the servers tell the inspector. The bus
+ * has no graceful leave, so the servers would list a stopped observer as failed permanently. It therefore sends {@code
+ * CLUSTER FORGET} to all of them before stopping, and does not join unless it is allowed to.
  */
 final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseable {
     private static final int MAX_EVENTS = 100;
-    private static final int MAX_STARTUP_POLLS = 25;
-    private static final long STARTUP_POLL_MILLIS = 200;
 
     private final RedisInspector inspector;
-    private final HostAndPort contact;
+    private final RedisClient client;
     private final Consumer<String> onWarning;
     private final ArrayDeque<ClusterEvent> events = new ArrayDeque<>(); // guarded by itself
     private final Semaphore eventSignal = new Semaphore(0);
     private final RedisNode node;
     private final Thread hook = new Thread(this::leave, "leave"); // usually stopped by Ctrl-C
-    private final Map<String, String> names = new LinkedHashMap<>(); // client addresses by node id
     private boolean hasLeft;
 
     /**
      * Joins the cluster.
      *
+     * @param bind the observer's bus address
      * @throws IOException if the cluster does not accept the observer, or does not permit {@code CLUSTER FORGET}
      */
-    RedisObserver(RedisInspector inspector, HostAndPort contact, Address bindAddress, Consumer<String> onWarning)
+    RedisObserver(RedisInspector inspector, Address bind, Consumer<String> onWarning)
             throws IOException, InterruptedException {
         this.inspector = inspector;
-        this.contact = contact;
+        this.client = inspector.client();
         this.onWarning = onWarning;
-        List<NodeLine> nodes = inspector.querySeed(contact);
-        NodeLine seed = nodes.stream()
-                .filter(member -> member.flags().contains("myself"))
-                .findFirst()
-                .orElseThrow();
-        names.putAll(RedisInspector.names(contact, nodes));
-        for (NodeLine member : nodes) {
-            if (!member.status().equals("alive")) continue;
-            String name = names.get(member.id());
-            String error = inspector.forget(HostAndPort.from(name), "0".repeat(40)); // a dry run with an unknown id
-            if (!error.isEmpty())
-                throw new IOException(name + " does not allow removing the observer afterwards (" + error
-                        + "); not joining. Grant this user CLUSTER FORGET");
+        List<RedisNodeLine> servers = inspector.topology().responding();
+        // A dry run with an unknown id. A server that has just crashed is no reason to stay out.
+        for (Map.Entry<String, IOException> failure :
+                forget(servers, "0".repeat(40)).entrySet())
+            if (failure.getValue() instanceof RedisClient.ErrorReplyException refusal)
+                throw new IOException(failure.getKey() + " does not allow removing the observer afterwards ("
+                        + refusal.getMessage() + "); not joining. Grant this user CLUSTER FORGET");
+        // Meeting all servers spares the wait for gossip, and reaches both sides of a split.
+        List<String> seeds = new ArrayList<>();
+        boolean hasIpv6 = false;
+        for (RedisNodeLine server : servers) {
+            String host = inspector.endpoint(server).address().getHost();
+            Address address = Address.of(InetAddress.getByName(host).getAddress(), server.port());
+            hasIpv6 |= address.v6();
+            seeds.add(address + "@" + server.busPort());
         }
         // IPv6 nodes cannot reach an IPv4-only socket.
-        Address bind = bindAddress.isWildcard() && contact.getHost().startsWith("[")
-                ? new Address(0, 0, bindAddress.port(), true)
-                : bindAddress;
-        RedisNodeBuilder builder = RedisNode.builder()
-                .bind(bind)
-                .nodeTimeout(inspector.nodeTimeout(contact))
-                .listener(this::onEvent);
-        try {
-            if (inspector.isBusEncrypted(contact)) builder.tls(SSLContext.getDefault());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IOException("cannot load the default TLS context", e);
-        }
-        node = builder.start();
+        node = configure(inspector.endpoint(servers.getFirst()))
+                .bind(bind.isWildcard() && hasIpv6 ? new Address(0, 0, bind.port(), true) : bind)
+                .listener(this::onEvent)
+                .start();
         Runtime.getRuntime().addShutdownHook(hook); // before any node learns of the observer
         try {
-            node.meet(List.of(contact + "@" + seed.busPort()));
+            node.meet(seeds);
         } catch (IOException e) {
             close();
             throw e;
         }
-        // Slot ownership arrives from each node separately, so wait until the first snapshot is complete.
-        for (int i = 0;
-                i < MAX_STARTUP_POLLS
-                        && (node.members().size() <= nodes.size()
-                                || !node.warnings().isEmpty());
-                i++) Thread.sleep(STARTUP_POLL_MILLIS);
+    }
+
+    /** Returns a builder with the server's node timeout and bus encryption. */
+    private RedisNodeBuilder configure(RedisClient.Endpoint server) throws IOException {
+        String timeout = client.setting(server, "cluster-node-timeout", "" + RedisSettings.DEFAULT_TIMEOUT_MILLIS);
+        RedisNodeBuilder builder = RedisNode.builder().nodeTimeout(Duration.ofMillis(Long.parseLong(timeout)));
+        RedisClient.Tls tls = client.tls();
+        if (!client.setting(server, "tls-cluster", tls == null ? "no" : "yes").equals("yes")) return builder;
+        if (tls == null)
+            throw new IOException("the cluster bus uses TLS: give the TLS port, with --cacert, --cert and --key");
+        return builder.tls(tls.context());
     }
 
     private void onEvent(RedisEvent event) {
@@ -120,9 +104,9 @@ final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseabl
         eventSignal.release();
     }
 
-    /** Returns the observer's client address. */
-    HostAndPort clientPort() {
-        return new HostAndPort("127.0.0.1", node.port());
+    /** Returns the observer's node id. */
+    String id() {
+        return node.id();
     }
 
     @Override
@@ -131,95 +115,71 @@ final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseabl
     }
 
     @Override
-    public InspectionSnapshot snapshot() {
-        List<RedisMember> members = node.members();
-        List<MemberInfo> infos = new ArrayList<>();
-        Map<String, Map<String, String>> suspicions = new TreeMap<>();
-        String self = members.getFirst().name();
-        for (RedisMember member : members) {
-            if (member.status().equals("alive")) suspicions.put(member.name(), new TreeMap<>());
-            infos.add(new MemberInfo(
-                    member.name(),
-                    member.name(),
-                    member.status(),
-                    tags(member, member.name().equals(self))));
-        }
-        for (RedisMember member : members) {
-            member.failureReports()
-                    .forEach((reporter, status) -> suspicions.computeIfPresent(reporter, (name, reports) -> {
-                        reports.put(member.name(), status);
-                        return reports;
-                    }));
-            if (!member.status().equals("alive"))
-                suspicions.computeIfAbsent(self, key -> new TreeMap<>()).put(member.name(), member.status());
-        }
-        infos.sort(Comparator.comparing(MemberInfo::name));
-        List<MemberView> views = new ArrayList<>();
-        suspicions.forEach((name, reports) -> views.add(MemberView.of(name, reports)));
+    public InspectionSnapshot snapshot() throws IOException, InterruptedException {
+        InspectionSnapshot servers = inspector.snapshot();
         synchronized (events) {
             return new InspectionSnapshot(
-                    "Redis", contact.toString(), ClusterHealth.unknown("TODO"), infos, views, node.warnings(), List.copyOf(events));
+                    servers.system(),
+                    servers.source(),
+                    servers.health(),
+                    servers.members(),
+                    servers.views(),
+                    servers.warnings(),
+                    List.copyOf(events));
         }
-    }
-
-    private static Map<String, String> tags(RedisMember member, boolean isSelf) {
-        Map<String, String> tags = new LinkedHashMap<>();
-        tags.put(
-                "role",
-                isSelf
-                        ? "this observer"
-                        : (member.flags() & Flags.REPLICA) == 0
-                                ? "master"
-                                : "replica of " + (member.master().isEmpty() ? "unknown" : member.master()));
-        if (!member.slots().isEmpty()) tags.put("slots", member.slots().replace(' ', ','));
-        tags.put("epoch", String.valueOf(member.configEpoch()));
-        tags.put("id", member.id());
-        return tags;
     }
 
     /**
-     * Removes the observer from all nodes before stopping it, so that none of them sees it fail. Each connection sends
-     * the password, and anyone can make the observer meet other hosts, so only nodes that the cluster lists are
-     * contacted.
+     * Removes the observer from all servers before stopping it, so that none of them sees it fail. Each connection
+     * sends the password, so only the servers that the cluster lists are contacted, not those heard of on the bus.
      */
     private synchronized void leave() {
         if (hasLeft) return;
         hasLeft = true;
-        for (String name : List.copyOf(names.values()))
-            try {
-                // Refresh the list: nodes may have joined or changed their address.
-                HostAndPort address = HostAndPort.from(name);
-                names.putAll(RedisInspector.names(address, inspector.query(address)));
-                break;
-            } catch (JedisException | IllegalArgumentException | IndexOutOfBoundsException e) {
-                // try the next node
-            }
-        for (RedisMember member : node.members())
-            if (!member.id().equals(node.id()) && !names.containsKey(member.id()))
-                warnNotForgotten(member.name(), "the cluster does not list it, so it was not contacted");
-        names.remove(node.id());
-        names.entrySet().removeIf(entry -> entry.getKey().equals(entry.getValue())); // no known address
-        Set<String> done = forget(names.values());
-        node.close();
-        forget(done); // again: gossip from slower nodes may have re-added the observer
+        boolean wasInterrupted = Thread.interrupted(); // an interrupt would close the sockets
+        try {
+            inspector.topology(); // servers may have joined or moved
+        } catch (IOException e) {
+            // Each server is named below.
+        } catch (InterruptedException e) {
+            wasInterrupted = true;
+        }
+        List<RedisNodeLine> servers =
+                inspector.known().stream().filter(server -> server.port() != 0).toList();
+        Map<String, IOException> failures = forget(servers, node.id());
+        node.stop();
+        // Again: a handshake that was under way may have added the observer since.
+        List<RedisNodeLine> reached = servers.stream()
+                .filter(server -> !failures.containsKey(server.name()))
+                .toList();
+        failures.putAll(forget(reached, node.id()));
+        if (!failures.isEmpty()) warnNotForgotten(failures);
+        if (wasInterrupted) Thread.currentThread().interrupt();
     }
 
-    /** Sends {@code CLUSTER FORGET} to the nodes and returns those where it succeeded. */
-    private Set<String> forget(Collection<String> nodes) {
-        Set<String> done = ConcurrentHashMap.newKeySet();
+    /** Sends {@code CLUSTER FORGET} to the servers, and returns the failures by name. */
+    private Map<String, IOException> forget(List<RedisNodeLine> servers, String id) {
+        Map<String, IOException> failures = new ConcurrentSkipListMap<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (String name : nodes)
+            for (RedisNodeLine server : servers)
                 threads.execute(() -> {
-                    String error = inspector.forget(HostAndPort.from(name), node.id());
-                    if (error.isEmpty()) done.add(name);
-                    else warnNotForgotten(name, error);
+                    try {
+                        client.forget(inspector.endpoint(server), id);
+                    } catch (IOException e) {
+                        failures.put(server.name(), e);
+                    }
                 });
         }
-        return done;
+        return failures;
     }
 
-    private void warnNotForgotten(String name, String reason) {
-        onWarning.accept(name + " may still list the observer (" + reason + "): send it CLUSTER FORGET " + node.id());
+    private void warnNotForgotten(Map<String, IOException> failures) {
+        List<String> servers = new ArrayList<>();
+        failures.forEach((name, error) -> servers.add(name + " (" + error.getMessage() + ")"));
+        // One server that remembers the observer tells the others again, so the command addresses all of them.
+        onWarning.accept("The observer may still be listed by " + String.join(", ", servers)
+                + ". Once all servers respond, run with your options for the password and TLS:\n"
+                + "  redis-cli --cluster call " + failures.keySet().iterator().next() + " CLUSTER FORGET " + node.id());
     }
 
     @Override

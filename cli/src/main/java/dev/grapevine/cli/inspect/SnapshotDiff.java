@@ -32,7 +32,13 @@ final class SnapshotDiff implements InspectOptions.SnapshotSource {
         List<ClusterEvent> combined = new ArrayList<>(current.events());
         combined.addAll(events);
         return new InspectionSnapshot(
-                current.system(), current.source(), current.health(), current.members(), current.views(), current.warnings(), combined);
+                current.system(),
+                current.source(),
+                current.health(),
+                current.members(),
+                current.views(),
+                current.warnings(),
+                combined);
     }
 
     private void compare(InspectionSnapshot previous, InspectionSnapshot current) {
@@ -44,7 +50,9 @@ final class SnapshotDiff implements InspectOptions.SnapshotSource {
                 addEvent(
                         old == null ? "joined" : kind(old.status(), member.status()),
                         member,
-                        current.source() + " lists it as " + member.status(),
+                        member.status().equals("unknown")
+                                ? "its status is unknown"
+                                : current.source() + " lists it as " + member.status(),
                         current.reportsOn(member.name()));
             if (old != null && !old.tags().equals(member.tags()))
                 addEvent(

@@ -123,6 +123,8 @@ public class Output {
 
     /** Like {@link #address}, without resolving the host. */
     public InetSocketAddress unresolvedAddress(String text, int defaultPort) {
+        if (text.contains("@") || text.contains("://")) // never repeated, since it may hold a password
+        throw usageError("give the address as HOST:PORT, without a scheme, user or password");
         int colon = text.lastIndexOf(':');
         // Several colons without brackets mean an IPv6 address without a port.
         boolean hasPort = text.startsWith("[") ? colon > text.indexOf(']') : colon >= 0 && text.indexOf(':') == colon;
@@ -164,6 +166,11 @@ public class Output {
     /** Prints a line on stderr. */
     public void printError(String line) {
         Objects.requireNonNull(spec).commandLine().getErr().println(sanitize(line));
+    }
+
+    /** Returns whether a person can be asked: stdin and stderr are terminals. */
+    public static boolean isInteractive() {
+        return Screen.isTerminal(0) && Screen.isTerminal(2);
     }
 
     /** Clears the screen if stdout is a terminal. */

@@ -28,6 +28,12 @@ final class ClusterNode {
     @Nullable
     Address bus;
 
+    @Nullable
+    Address previousBus; // before the node last reported a new address
+
+    long movedAt;
+    long duplicateReportedAt;
+    boolean hasSentRole; // its own header was applied, so its slots are known
     int port;
     int plainPort;
     String hostname = "";
@@ -41,6 +47,7 @@ final class ClusterNode {
     ClusterNode master;
 
     boolean needsMeet;
+    boolean needsClusterCheck; // a seed that gets MEET only if it belongs to the same cluster
     boolean isPaused; // for a manual failover
     long orphanedAt; // when this master lost its last replica
     final long createdAt;
@@ -93,16 +100,17 @@ final class ClusterNode {
 
     /** Returns whether the node holds data, unlike observers and empty masters. */
     boolean isServing() {
-        return !slots.isEmpty() || is(Flags.REPLICA);
+        return !slots.isEmpty() || master != null;
     }
 
     boolean isConnected() {
         return outbound != null && outbound.isUp;
     }
 
-    /** Returns the display name, such as {@code 10.0.0.5:6379}. */
+    /** Returns the display name, such as {@code 10.0.0.5:6379}, with the bus port if there is no client port. */
     String name() {
         if (bus == null) return id;
-        return bus.isWildcard() ? "this node" : bus.withPort(port).toString();
+        if (bus.isWildcard()) return "this node";
+        return bus.withPort(port) + (port == 0 ? "@" + bus.port() : "");
     }
 }

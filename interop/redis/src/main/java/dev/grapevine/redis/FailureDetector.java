@@ -21,13 +21,12 @@ final class FailureDetector {
     private static final long UNMENTIONED_MILLIS = 3_600_000;
     private static final long PING_MILLIS = 1_000;
     private static final int PING_SAMPLE_SIZE = 5;
-    private static final int PINGS_UNTIL_ACCEPTED = 2;
 
     private final RedisContext context;
     private long pingAt;
     private long pingReceived;
     private boolean isEvicted;
-    private long pings;
+    private boolean isAccepted;
 
     FailureDetector(RedisContext context) {
         this.context = context;
@@ -134,12 +133,14 @@ final class FailureDetector {
      */
     void onPing(ClusterNode member) {
         ClusterNode self = context.cluster.self;
-        if (++pings == PINGS_UNTIL_ACCEPTED)
+        if (!isAccepted && member.pingReceived != 0) {
+            isAccepted = true;
             context.events.record(
                     Kind.ACCEPTED,
                     self,
                     "the cluster has accepted this node",
                     List.of(member.name() + " has pinged it"));
+        }
         pingReceived = context.now();
         member.pingReceived = pingReceived;
         isEvicted = false;
@@ -191,7 +192,11 @@ final class FailureDetector {
                             ? List.of()
                             : List.of(sender.name() + " has been waiting for a pong since "
                                     + EventHistory.formatTime(context.toEpochMillis(pingSentAt))));
-        if (flags != 0 && node != context.cluster.self) markFailedIfQuorum(node);
+        if (flags == 0 || node == context.cluster.self) return;
+        // An observer may not know all masters, so it counts no quorum itself but adopts the servers' verdict.
+        if (!context.settings.isObserver()) markFailedIfQuorum(node);
+        else if ((flags & Flags.FAIL) != 0 && node.is(Flags.PFAIL))
+            markFailed(node, sender.name() + " lists it as failed");
     }
 
     private void markFailedIfQuorum(ClusterNode node) {
@@ -199,11 +204,11 @@ final class FailureDetector {
         int agreed = failureReportCount(node) + (context.cluster.self.isVoting() ? 1 : 0);
         if (agreed < context.cluster.quorum()) return;
         markFailed(node, "quorum reached: " + agreed + " of " + context.cluster.size() + " masters");
-        if (!context.settings.isObserver()) context.links.broadcast(new Message.Fail(node.id), 0);
+        context.links.broadcast(new Message.Fail(node.id), 0);
     }
 
     /** Returns the number of masters that report the node as failing. */
-    int failureReportCount(ClusterNode node) {
+    private int failureReportCount(ClusterNode node) {
         int reports = 0;
         for (String id : node.failureReports.keySet()) if (countsTowardQuorum(node, id)) reports++;
         return reports;

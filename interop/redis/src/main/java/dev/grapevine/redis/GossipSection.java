@@ -105,6 +105,7 @@ final class GossipSection {
 
     private void updateNode(ClusterNode sender, ClusterNode node, Entry entry) {
         if (node != sender) node.mentionedAt = context.now();
+        if (node == context.cluster.self) context.duplicates.onGossipAboutSelf(sender, entry);
         context.detector.onGossipEntry(sender, node, entry);
         if (node == context.cluster.self || (entry.flags() & (Flags.PFAIL | Flags.FAIL)) != 0) return;
         long pong = context.fromEpochSeconds(entry.pongReceived());
@@ -125,13 +126,14 @@ final class GossipSection {
     void updateAddress(ClusterNode node, Address bus, int port, int plainPort, String evidence) {
         if (bus.equals(node.bus) && port == node.port && !node.is(Flags.NOADDR)) return;
         String before = node.name();
+        boolean isDuplicate = !bus.equals(node.bus) && context.duplicates.onNewAddress(node, bus);
         context.cluster.setAddress(node, bus);
         node.port = port;
         node.plainPort = plainPort;
         node.clear(Flags.NOADDR);
         context.cluster.dirty = true;
         if (node.outbound != null) context.links.close(node.outbound);
-        if (!before.equals(node.name()))
+        if (!isDuplicate && !before.equals(node.name()))
             context.events.record(Kind.ADDRESS_CHANGED, node, before + " is now at " + node.name(), List.of(evidence));
     }
 

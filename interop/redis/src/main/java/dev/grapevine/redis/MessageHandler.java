@@ -113,6 +113,7 @@ final class MessageHandler {
         if (gossip.type() != GossipType.PONG) context.gossip.send(link, GossipType.PONG);
         ClusterNode expected = link.isOutbound() ? link.node : null;
         if (expected != null && expected.is(Flags.HANDSHAKE)) {
+            if (expected.needsClusterCheck && !checkCluster(link, expected, sender, gossip)) return;
             completeHandshake(expected, sender, header);
             return;
         }
@@ -161,8 +162,21 @@ final class MessageHandler {
         ClusterNode node = new ClusterNode(RedisSettings.randomId(context.random), Flags.HANDSHAKE, context.now());
         node.bus = bus;
         node.port = port;
-        node.needsMeet = sendMeet;
+        node.needsClusterCheck = sendMeet && context.settings.isObserver() && context.cluster.isJoined();
+        node.needsMeet = sendMeet && !node.needsClusterCheck;
         context.cluster.add(node);
+    }
+
+    /** Meets a seed if it is a member or gossips about one. Otherwise drops it: so far it has only seen a PING. */
+    private boolean checkCluster(Link link, ClusterNode seed, @Nullable ClusterNode known, Gossip pong) {
+        boolean isSameCluster = known != null
+                || pong.entries().stream()
+                        .map(entry -> context.cluster.find(entry.node()))
+                        .anyMatch(node -> node != null && node != context.cluster.self);
+        context.add(new Effect.Publish(new RedisEvent.SeedChecked(link.peer, isSameCluster)));
+        if (isSameCluster) context.gossip.send(link, GossipType.MEET);
+        else context.gossip.forget(seed, 0, "");
+        return isSameCluster;
     }
 
     /** Completes a handshake. Slots and gossip follow in later messages. */

@@ -3,7 +3,6 @@ package dev.grapevine.redis;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /** A command for a {@link RedisMachine}. The Javadoc of each command names its result type. */
 public sealed interface RedisCommand extends Command {
@@ -13,7 +12,10 @@ public sealed interface RedisCommand extends Command {
         DONE
     }
 
-    /** Sends MEET to a bus address. Returns {@link Done} immediately; the handshake completes later. */
+    /**
+     * Sends MEET to a bus address. Returns {@link Done} immediately; the handshake completes later. An observer that has
+     * a cluster first checks that the node belongs to it, and publishes {@link RedisEvent.SeedChecked}.
+     */
     record Meet(Address bus) implements RedisCommand {}
 
     /** Removes a node from the local table and blacklists it for a minute. Returns {@link Done}. */
@@ -40,14 +42,6 @@ public sealed interface RedisCommand extends Command {
 
     /** Publishes a message to the subscribers on all nodes, without acknowledgement. Returns {@link Done}. */
     record Publish(ByteBuffer channel, ByteBuffer message) implements RedisCommand {}
-
-    /**
-     * Handles a Redis client command. Returns the RESP reply with one char per byte, or an empty string for no reply.
-     *
-     * @param arguments the arguments, with one char per byte
-     * @param resp3 whether the client uses RESP3
-     */
-    record Client(List<String> arguments, boolean resp3) implements RedisCommand {}
 
     // The remaining commands are not available to observers.
 

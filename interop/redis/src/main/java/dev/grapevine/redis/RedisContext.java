@@ -13,6 +13,8 @@ final class RedisContext {
     private static final long MILLI = 1_000_000;
     private static final long INITIAL_MILLIS = 1_000_000_000_000L; // keeps times above 0, which means never
     private static final long SKEW_MILLIS = 500;
+    /** An id that no node has. */
+    private static final String NO_MASTER = "0".repeat(40);
 
     final RedisSettings settings;
     final RandomGenerator random;
@@ -23,6 +25,7 @@ final class RedisContext {
     final GossipSection gossip;
     final SlotOwnership slots;
     final FailureDetector detector;
+    final DuplicateIds duplicates;
     final Election election;
     final ManualFailover manualFailover;
     private Effects effects = new Effects();
@@ -40,6 +43,7 @@ final class RedisContext {
         this.gossip = new GossipSection(this);
         this.slots = new SlotOwnership(this);
         this.detector = new FailureDetector(this);
+        this.duplicates = new DuplicateIds(this);
         this.election = new Election(this);
         this.manualFailover = new ManualFailover(this);
     }
@@ -91,7 +95,10 @@ final class RedisContext {
         return settings.timeoutMillis();
     }
 
-    /** Returns the header for an outgoing message. */
+    /**
+     * Returns the header for an outgoing message. An observer presents itself as a replica of no master: the servers
+     * then refuse to give it slots or replicas, and it has no epoch that could collide with theirs.
+     */
     Header header(int messageFlags) {
         ClusterNode self = cluster.self;
         ClusterNode owner = self.master == null ? self : self.master;
@@ -102,11 +109,11 @@ final class RedisContext {
                 self.offset,
                 self.id,
                 owner.slots,
-                self.master == null ? "" : self.master.id,
+                settings.isObserver() ? NO_MASTER : self.master == null ? "" : self.master.id,
                 settings.ip(),
                 0,
                 settings.busPort(),
-                self.flags,
+                settings.isObserver() ? Flags.MYSELF | Flags.REPLICA : self.flags,
                 slots.isDown(),
                 messageFlags | manualFailover.messageFlags() | Header.EXT_DATA);
     }

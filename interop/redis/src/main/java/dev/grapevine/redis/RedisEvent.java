@@ -1,5 +1,6 @@
 package dev.grapevine.redis;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -26,6 +27,8 @@ public sealed interface RedisEvent extends Event {
         /** A different node responds at this node's address. */
         REPLACED,
         ADDRESS_CHANGED,
+        /** Two processes use one node id. Reported at most once a minute for each id. */
+        DUPLICATE_ID,
         /** A master paused writes for a manual failover, for ten seconds or until it becomes a replica. */
         PAUSED,
         /** A replica requested the masters' votes. */
@@ -62,6 +65,9 @@ public sealed interface RedisEvent extends Event {
 
     /** A client published a message on some node. */
     record Published(String from, boolean isSharded, ByteBuffer channel, ByteBuffer message) implements RedisEvent {}
+
+    /** An observer that has a cluster was told to meet a node. It does so only if that belongs to the same cluster. */
+    record SeedChecked(Address bus, boolean isSameCluster) implements RedisEvent {}
 
     /** The node table changed. Persist it and pass it to the {@link RedisMachine} after a restart. */
     record ConfigChanged(String nodesConf) implements RedisEvent {}

@@ -24,12 +24,11 @@ import org.jspecify.annotations.Nullable;
 public final class RedisMachine implements Machine {
     private static final long TICK_NANOS = 100_000_000;
     private static final long MILLI = 1_000_000;
-    static final int BUS_OFFSET = 10_000;
+    private static final int BUS_OFFSET = 10_000;
     private static final long FORGET_SECONDS = 60;
 
     private final RedisContext context;
     private final MessageHandler messages;
-    private final ClientCommandHandler clients;
     private final ReplicaMigration migration;
     private boolean started;
     private long tickAtNanos;
@@ -44,7 +43,6 @@ public final class RedisMachine implements Machine {
     public RedisMachine(RedisSettings settings, String nodesConf, RandomGenerator random) {
         context = new RedisContext(settings, random);
         messages = new MessageHandler(context);
-        clients = new ClientCommandHandler(context, this);
         migration = new ReplicaMigration(context);
         ClusterNode self = context.cluster.self;
         Address announced = Address.parse(settings.ip(), settings.busPort());
@@ -116,9 +114,7 @@ public final class RedisMachine implements Machine {
         Object result = RedisCommand.Done.DONE;
         String error = null;
         switch (command) {
-            case RedisCommand.Meet(Address bus) -> meet(bus, Math.max(0, bus.port() - BUS_OFFSET));
-            case RedisCommand.Client(List<String> arguments, boolean resp3) ->
-                result = clients.handle(arguments, resp3);
+            case RedisCommand.Meet(Address bus) -> messages.meet(bus, Math.max(0, bus.port() - BUS_OFFSET), true);
             case RedisCommand.Forget(String node) -> error = forget(node);
             case RedisCommand.Members() -> result = members();
             case RedisCommand.OwnerOf(int slot) ->
@@ -130,7 +126,8 @@ public final class RedisMachine implements Machine {
                 else result = context.events.history(node);
             }
             case RedisCommand.Metrics() -> result = Map.copyOf(context.metrics);
-            case RedisCommand.Publish(ByteBuffer channel, ByteBuffer message) -> publish(channel, message);
+            case RedisCommand.Publish(ByteBuffer channel, ByteBuffer message) ->
+                context.links.broadcast(new Message.Publish(false, channel, message), 0);
             case RedisCommand.AddSlots(int first, int last) -> error = addSlots(first, last);
             case RedisCommand.Replicate(String master) -> error = replicate(master);
             case RedisCommand.SetOffset(long offset) -> cluster.self.offset = offset;
@@ -142,17 +139,8 @@ public final class RedisMachine implements Machine {
         context.add(error == null ? new Effect.Complete(id, result) : new Effect.Reject(id, error));
     }
 
-    void publish(ByteBuffer channel, ByteBuffer message) {
-        context.links.broadcast(new Message.Publish(false, channel, message), 0);
-    }
-
-    void meet(Address bus, int port) {
-        messages.meet(bus, port, true);
-    }
-
     /** Forgets a node. Returns an error or null. */
-    @Nullable
-    String forget(String id) {
+    private @Nullable String forget(String id) {
         ClusterNode node = context.cluster.find(id);
         if (node == null) return "Unknown node " + id;
         if (node == context.cluster.self) return "I tried hard but I can't forget myself...";

@@ -26,9 +26,10 @@ public record RedisMember(
         long offset,
         boolean isConnected,
         Map<String, String> failureReports) {
-    /** Returns {@code alive}, {@code suspect}, {@code failed} or {@code unknown}. */
+    /** Returns {@code alive}, {@code suspect}, {@code failed} or {@code unknown}. Alive requires a connection. */
     public String status() {
-        return status(flags);
+        String status = status(flags);
+        return status.equals("alive") && !isConnected ? "unknown" : status;
     }
 
     static String status(int flags) {

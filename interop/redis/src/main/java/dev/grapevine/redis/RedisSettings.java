@@ -8,7 +8,7 @@ import java.util.random.RandomGenerator;
  * @param id 40 random digits and lowercase letters. It must be kept across restarts, or the old entry stays on all
  *     other nodes
  * @param ip the IP address to announce; empty to use the one that peers see
- * @param port the client port
+ * @param port the client port; 0 for none, which makes clients and {@code redis-cli} skip the node
  * @param busPort the cluster bus port
  * @param timeoutMillis the cluster's {@code cluster-node-timeout}
  * @param isObserver whether the node only observes: it owns no slots, never votes, and sends no gossip entries or

@@ -47,6 +47,7 @@ final class SlotOwnership {
 
     /** Applies the role and slots in a member's message header. */
     void onHeader(ClusterNode sender, Header header) {
+        sender.hasSentRole = true;
         if (header.master().isEmpty()) onMasterClaim(sender, header.slots(), header.configEpoch());
         else onReplicaHeader(sender, header);
         ClusterNode owner = sender.isMaster() ? sender : sender.master;
@@ -90,7 +91,16 @@ final class SlotOwnership {
                 onMasterClaim(master, header.slots(), header.configEpoch());
             }
         }
-        if (master == null || master == sender || master == sender.master) return;
+        if (master == null || master == sender) return;
+        // An observer that joins while a master is down can learn its slots only from a replica.
+        if (context.settings.isObserver()
+                && master != context.cluster.self
+                && master.isMaster()
+                && !master.hasSentRole) {
+            master.configEpoch = Math.max(master.configEpoch, header.configEpoch());
+            claim(master, header.slots(), header.configEpoch());
+        }
+        if (master == sender.master) return;
         boolean changed = wasMaster || sender.master != null;
         context.cluster.setReplicaOf(sender, master);
         if (changed)
@@ -221,6 +231,7 @@ final class SlotOwnership {
             if (node.isVoting() && !node.is(Flags.PFAIL | Flags.FAIL)) reachable++;
         }
         isDown = missing > 0 || reachable < context.cluster.quorum();
+        if (!mastersWithUnknownSlots().isEmpty()) return;
         boolean pastStartup = learnedAt != 0 && context.now() - learnedAt > STARTUP_GRACE_MILLIS;
         if (missing == uncovered || uncovered < 0 && missing > 0 && !pastStartup) return;
         boolean changed = uncovered >= 0 || missing > 0;
@@ -233,11 +244,26 @@ final class SlotOwnership {
                     uncoveredSlots());
     }
 
+    /** Returns the masters that may own the slots that have no known owner. Gossip does not carry slots. */
+    private List<String> mastersWithUnknownSlots() {
+        int known = context.cluster.nodes().stream()
+                .mapToInt(node -> node.slots.cardinality())
+                .sum();
+        return context.cluster.others().stream()
+                .filter(node -> known < Slots.COUNT && node.isMaster() && !node.hasSentRole && node.slots.isEmpty())
+                .map(ClusterNode::name)
+                .toList();
+    }
+
     private List<String> uncoveredSlots() {
         List<String> uncoveredSlots = new ArrayList<>();
         BitSet free = new BitSet();
         for (int slot = 0; slot < Slots.COUNT; slot++) if (owners[slot] == null) free.set(slot);
-        if (!free.isEmpty()) uncoveredSlots.add("unassigned slots: " + Slots.text(free));
+        List<String> silent = mastersWithUnknownSlots();
+        if (!free.isEmpty() && silent.isEmpty()) uncoveredSlots.add("unassigned slots: " + Slots.text(free));
+        else if (!free.isEmpty())
+            uncoveredSlots.add("the owner of slots " + Slots.text(free) + " is unknown: this node has not heard from "
+                    + String.join(", ", silent));
         for (ClusterNode node : context.cluster.nodes())
             if (node.is(Flags.FAIL | Flags.NOADDR) && !node.slots.isEmpty())
                 uncoveredSlots.add(node.name() + " has failed and owns " + Slots.text(node.slots));
@@ -254,7 +280,7 @@ final class SlotOwnership {
                 if (other != null)
                     warnings.add(other.name() + " and " + node.name() + " have the same epoch, " + node.configEpoch);
             }
-            if (node.reportsClusterDown && !isDown && node.isServing() && node.isConnected())
+            if (node.reportsClusterDown && node.isServing() && node.isConnected())
                 warnings.add(node.name() + " reports the cluster as down");
             if (node.staleSlots > 0 && context.now() - node.staleSince > context.nodeTimeout() / 2)
                 warnings.add(node.name() + " has not learned that " + node.staleSlots + " slots have a new owner");

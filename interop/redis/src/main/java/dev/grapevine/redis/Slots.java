@@ -45,7 +45,7 @@ public final class Slots {
     }
 
     /** Formats ranges as in {@code CLUSTER NODES}: {@code 0-5460 7000}. */
-    static String text(BitSet slots) {
+    public static String text(BitSet slots) {
         StringBuilder text = new StringBuilder();
         for (int from = slots.nextSetBit(0); from >= 0; ) {
             int end = slots.nextClearBit(from);
@@ -62,7 +62,7 @@ public final class Slots {
      *
      * @throws IllegalArgumentException if it is invalid
      */
-    static void add(String range, BitSet to) {
+    public static void add(String range, BitSet to) {
         String[] ends = range.split("-", 2);
         int from = Integer.parseInt(ends[0]);
         int last = Integer.parseInt(ends[ends.length - 1]);

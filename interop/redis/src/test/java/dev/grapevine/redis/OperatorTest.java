@@ -36,6 +36,7 @@ class OperatorTest {
                     + B + " 127.0.0.1:7002@17002 slave " + A + " 0 0 1 connected\n",
             new SplittableRandom(1));
     private long nowMillis;
+    private List<Message.Entry> entries = List.of(); // the gossip in the next message
     private String master = ""; // the sender's master in the next message
 
     OperatorTest() {
@@ -71,7 +72,7 @@ class OperatorTest {
                 Flags.MASTER,
                 false,
                 messageFlags);
-        Gossip gossip = new Gossip(type, List.of(), List.of(), 0);
+        Gossip gossip = new Gossip(type, entries, List.of(), 0);
         handle(new Input.StreamBytes(stream, BusCodec.encode(new Message(header, gossip))));
     }
 
@@ -114,6 +115,58 @@ class OperatorTest {
                         assertThat(event.evidence()).singleElement().asString().contains("paused writes"));
     }
 
+    private static Message.Entry entry(String id, int port, int flags) {
+        return new Message.Entry(id, 0, 0, "127.0.0.1", port, port + 10_000, flags, 0);
+    }
+
+    @Test
+    void twoProcessesWithOneIdAreOneEvent() {
+        BitSet slots = observer.context().cluster.find(A).slots;
+        receive(-1, A, 7003, GossipType.PING, slots, 1, 0);
+        assertThat(events(Kind.DUPLICATE_ID)).as("it may have moved").isEmpty();
+        for (int port : List.of(7001, 7003, 7001)) receive(-1, A, port, GossipType.PING, slots, 1, 0);
+        assertThat(events(Kind.ADDRESS_CHANGED)).hasSize(1);
+        assertThat(events(Kind.DUPLICATE_ID)).singleElement().asString().contains(A, ":17001", ":17003");
+    }
+
+    @Test
+    void noticesACopyOfItself() {
+        BitSet slots = observer.context().cluster.find(A).slots;
+        entries = List.of(entry(SELF, 7009, Flags.REPLICA));
+        receive(-1, A, 7001, GossipType.PING, slots, 1, 0);
+        assertThat(events(Kind.DUPLICATE_ID)).as("it may have restarted").isEmpty();
+        advance(11_000);
+        receive(-1, A, 7001, GossipType.PING, slots, 1, 0);
+        assertThat(events(Kind.DUPLICATE_ID)).singleElement().asString().contains(SELF, ":17009");
+    }
+
+    @Test
+    void aMasterThatWasNeverHeardIsNeitherFailedNorWithoutSlots() {
+        events.clear(); // the stored table covers only 100 slots
+        String silent = "c".repeat(40);
+        entries = List.of(entry(silent, 7003, Flags.MASTER | Flags.PFAIL));
+        BitSet slots = observer.context().cluster.find(A).slots;
+        receive(-1, A, 7001, GossipType.PING, slots, 1, 0);
+        advance(100);
+        observer.context().cluster.find(silent).set(Flags.PFAIL);
+        for (int i = 0; i < 4; i++) {
+            receive(-1, A, 7001, GossipType.PING, slots, 1, 0);
+            advance(1_000);
+        }
+        assertThat(events(Kind.FAILED)).as("one master is no majority").isEmpty();
+        assertThat(events(Kind.COVERAGE)).isEmpty();
+        assertThat(observer.context().slots.warnings())
+                .containsExactly(
+                        "the owner of slots 100-16383 is unknown: this node has not heard from 127.0.0.1:7003");
+
+        // Its replica tells which slots it has.
+        BitSet rest = new BitSet();
+        rest.set(100, Slots.COUNT);
+        master = silent;
+        receive(-2, B, 7002, GossipType.PING, rest, 2, 0);
+        assertThat(observer.context().cluster.find(silent).slots).isEqualTo(rest);
+    }
+
     @Test
     void aNodeThatWasResetIsAnotherNode() {
         advance(100);
@@ -123,6 +176,7 @@ class OperatorTest {
         assertThat(events(Kind.REPLACED)).extracting(ClusterEvent::node).containsExactly("127.0.0.1:7001");
 
         // An operator adds it again, and it takes the slots.
+        entries = List.of(entry(B, 7002, Flags.REPLICA));
         handle(new Input.CommandReceived(1, new RedisCommand.Meet(Address.loopback(17_001))));
         advance(200);
         for (long stream = 2; observer.context().cluster.find(reset) == null; stream++) {

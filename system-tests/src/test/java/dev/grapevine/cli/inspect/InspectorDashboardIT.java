@@ -1,5 +1,6 @@
 package dev.grapevine.cli.inspect;
 
+import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,10 +65,12 @@ class InspectorDashboardIT {
                 assertThat(browser.sections())
                         .containsExactly("warnings-part", "members-part", "events-part", "views-part");
                 servers.kill(masters.get(0));
-                browser.awaitText("#error", first);
+                browser.awaitText("#unreachable", first); // it goes on with the last server
+                within(Duration.ofSeconds(60))
+                        .until(() -> Files.readString(report).contains("slots 0-4999 of"));
             }
             browser.page().navigate(report.toUri().toString());
-            browser.awaitText("#summary", "2 alive");
+            browser.awaitText("#summary", "1 alive");
             browser.awaitText("#events", victim + " failed");
             browser.page().locator("#members a").first().click();
             browser.awaitText("#why", "lists it as failed");

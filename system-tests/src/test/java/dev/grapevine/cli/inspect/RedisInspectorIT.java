@@ -3,11 +3,12 @@ package dev.grapevine.cli.inspect;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
-import dev.grapevine.cli.inspect.RedisInspector.NodeLine;
+import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -20,14 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
-import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Protocol;
 import redis.clients.jedis.RedisClusterClient;
 
 /** Inspects clusters of real Redis servers, both as a client and as an observer on the bus. */
@@ -35,9 +35,6 @@ import redis.clients.jedis.RedisClusterClient;
 class RedisInspectorIT {
     @AutoClose
     private final RedisServers servers;
-
-    private final RedisInspector inspector = new RedisInspector(
-            DefaultJedisClientConfig.builder().autoNegotiateProtocol(false).build());
 
     RedisInspectorIT() throws Exception {
         servers = new RedisServers(executable());
@@ -48,33 +45,43 @@ class RedisInspectorIT {
         return "redis-server";
     }
 
+    private static RedisInspector inspector(Jedis contact) {
+        return RedisServers.inspector(RedisServers.addressOf(contact));
+    }
+
+    private static InspectionSnapshot snapshot(RedisObserver observer) {
+        return within(Duration.ofSeconds(90)).until(observer::snapshot, view -> true);
+    }
+
     private InspectionSnapshot await(Jedis node, Predicate<InspectionSnapshot> condition) {
-        return within(Duration.ofSeconds(90)).until(() -> inspector.snapshot(RedisServers.addressOf(node)), condition);
+        return within(Duration.ofSeconds(90)).until(inspector(node)::snapshot, condition);
     }
 
     @Test
     void showsSlotsFailuresAndViews() throws Exception {
         Jedis lone = servers.start();
-        assertThat(inspector.snapshot(RedisServers.addressOf(lone)).warnings())
-                .containsExactly("16384 of 16384 slots have no owner.");
+        assertThat(inspector(lone).snapshot().warnings()).containsExactly("16384 of 16384 slots have no owner.");
         List<Jedis> masters = servers.cluster();
         Jedis a = masters.get(0);
         Jedis b = masters.get(1);
         InspectionSnapshot healthy = await(
                 masters.get(2),
-                view -> view.members().size() == 3 && view.warnings().isEmpty());
+                view -> view.members().size() == 3 && view.health().status() == ClusterHealth.Status.HEALTHY);
         assertThat(healthy.members()).extracting(MemberInfo::status).containsOnly("alive");
         assertThat(healthy.members()).anySatisfy(item -> assertThat(item.tags()).containsEntry("slots", "5000-9999"));
 
+        assertThat(healthy.warnings()).singleElement().asString().startsWith("No working replica");
+
         String victim = RedisServers.addressOf(b).toString();
         a.clusterSetSlotMigrating(93, b.clusterMyId());
-        assertThat(inspector.snapshot(RedisServers.addressOf(b)).warnings())
-                .containsExactly(RedisServers.addressOf(a) + " is moving slots to " + victim + ": 93.");
+        assertThat(inspector(b).snapshot().warnings())
+                .containsExactly(
+                        healthy.warnings().getFirst(),
+                        RedisServers.addressOf(a) + " is moving slots to " + victim + ": 93.");
         a.clusterSetSlotStable(93);
 
         b.aclSetUser("default", "-cluster|forget");
-        assertThatThrownBy(
-                        () -> new RedisObserver(inspector, RedisServers.addressOf(a), Address.loopback(0), item -> {}))
+        assertThatThrownBy(() -> new RedisObserver(inspector(a), Address.loopback(0), item -> {}))
                 .hasMessageContainingAll(victim, "CLUSTER FORGET");
         assertThat(a.clusterNodes().lines()).as("it has not joined").hasSize(3);
 
@@ -89,7 +96,7 @@ class RedisInspectorIT {
                 .filteredOn(item -> !item.error().isEmpty())
                 .flatExtracting(MemberView::members)
                 .containsExactly(victim);
-        assertThatThrownBy(() -> inspector.snapshot(RedisServers.addressOf(b))).hasMessageContaining(victim);
+        assertThatThrownBy(() -> inspector(b).snapshot()).hasMessageContaining(victim);
     }
 
     @Test
@@ -101,14 +108,12 @@ class RedisInspectorIT {
         String victim = RedisServers.addressOf(second).toString();
         String successor = RedisServers.addressOf(b).toString();
         List<String> warnings = new ArrayList<>();
-        try (RedisObserver observer =
-                new RedisObserver(inspector, RedisServers.addressOf(a), Address.loopback(0), warnings::add)) {
-            RedisServers.await(() -> observer.snapshot().members().size() == 5);
-            RedisServers.await(() -> observer.snapshot().warnings().isEmpty());
+        try (RedisObserver observer = new RedisObserver(inspector(a), Address.loopback(0), warnings::add)) {
+            RedisServers.await(() -> snapshot(observer).members().size() == 5);
+            RedisServers.await(() -> snapshot(observer).health().status() == ClusterHealth.Status.HEALTHY);
             for (Jedis item : List.of(a, b, second))
                 RedisServers.await(() -> item.clusterInfo().contains("known_nodes:5"));
-            // Clients that know only the observer find the owners of their keys.
-            try (RedisClusterClient client = RedisClusterClient.create(observer.clientPort())) {
+            try (RedisClusterClient client = RedisClusterClient.create(RedisServers.addressOf(a))) {
                 client.set("foo", "bar");
                 assertThat(client.get("foo")).isEqualTo("bar");
             }
@@ -123,7 +128,7 @@ class RedisInspectorIT {
 
             servers.kill(second);
             RedisServers.await(() -> lastEvent(observer, "promoted").subject().equals(successor));
-            assertThat(observer.snapshot().events())
+            assertThat(snapshot(observer).events())
                     .filteredOn(item -> List.of(victim, successor).contains(item.subject()))
                     .extracting(ClusterEvent::kind)
                     .containsSubsequence("suspected", "failed", "votes-requested", "slots-moved", "promoted");
@@ -133,7 +138,7 @@ class RedisInspectorIT {
                             "suspects " + victim,
                             victim + " is marked as failed",
                             "requests votes to replace " + victim);
-            RedisServers.await(() -> observer.snapshot().warnings().stream().noneMatch(item -> item.contains("slots")));
+            RedisServers.await(() -> snapshot(observer).warnings().stream().noneMatch(item -> item.contains("slots")));
         }
         for (Jedis item : List.of(a, masters.get(2), b))
             assertThat(item.clusterNodes().lines()).hasSize(4);
@@ -141,14 +146,13 @@ class RedisInspectorIT {
     }
 
     private static ClusterEvent lastEvent(RedisObserver observer, String kind) {
-        return observer.snapshot().events().stream()
+        return snapshot(observer).events().stream()
                 .filter(item -> item.kind().equals(kind))
                 .reduce((before, last) -> last)
                 .orElse(null);
     }
 
     @Test
-    @SuppressWarnings("deprecation") // as in the command
     void anObserverJoinsOverTls(@TempDir Path folder) throws Exception {
 
         TestKeys keys = TestKeys.in(folder);
@@ -178,17 +182,10 @@ class RedisInspectorIT {
                 "--tls-ca-cert-file",
                 "" + certificate);
         server.clusterAddSlotsRange(0, 16_383);
-        SSLContext before = SSLContext.getDefault();
-        SSLContext.setDefault(keys.context()); // as if the JVM had been started with this key store
-        try {
-            RedisInspector encrypted = new RedisInspector(DefaultJedisClientConfig.builder()
-                    .autoNegotiateProtocol(false)
-                    .ssl(true)
-                    .build());
-            joinAndLeave(encrypted, server, new HostAndPort("127.0.0.1", port), Address.loopback(0));
-        } finally {
-            SSLContext.setDefault(before);
-        }
+        RedisInspector encrypted = new RedisInspector(
+                new RedisClient(null, null, new RedisClient.Tls(keys.context(), false)),
+                new RedisClient.Endpoint(new HostAndPort("127.0.0.1", port), List.of("127.0.0.1")));
+        joinAndLeave(encrypted, server, Address.loopback(0));
     }
 
     @Test
@@ -197,13 +194,13 @@ class RedisInspectorIT {
         server.clusterAddSlotsRange(0, 16_383);
         HostAndPort address =
                 HostAndPort.from("[::1]:" + RedisServers.addressOf(server).getPort());
-        joinAndLeave(inspector, server, address, Address.ipv4(0, 0));
-        assertThat(inspector.snapshot(address).members())
-                .extracting(MemberInfo::name)
-                .containsExactly(address.toString());
+        RedisInspector inspector = RedisServers.inspector(address);
+        joinAndLeave(inspector, server, Address.ipv4(0, 0));
+        assertThat(inspector.snapshot().members()).extracting(MemberInfo::name).containsExactly(address.toString());
 
-        NodeLine lost = new NodeLine("id", ":0", 0, List.of("master", "noaddr"), "-", 1, List.of());
-        assertThat(RedisInspector.names(address, List.of(lost))).containsExactly(Map.entry("id", "id"));
+        assertThat(RedisNodeLine.parse("id :0@0 master,noaddr - 0 0 1 disconnected", "[::1]")
+                        .name())
+                .isEqualTo("id");
     }
 
     @Test
@@ -211,29 +208,62 @@ class RedisInspectorIT {
         Jedis member = servers.start();
         Jedis outsider = servers.start();
         List<String> warnings = new CopyOnWriteArrayList<>();
-        String name = RedisServers.addressOf(outsider).toString();
-        try (RedisObserver observer =
-                new RedisObserver(inspector, RedisServers.addressOf(member), Address.loopback(0), warnings::add)) {
-            try (Jedis client = new Jedis(observer.clientPort())) {
-                client.clusterMeet("127.0.0.1", RedisServers.addressOf(outsider).getPort());
-            }
-            RedisServers.await(() -> observer.snapshot().members().stream()
-                    .anyMatch(item -> item.name().equals(name) && item.status().equals("alive")));
+        try (RedisObserver observer = new RedisObserver(inspector(member), Address.loopback(0), warnings::add)) {
+            int busPort =
+                    RedisNodeLine.parse(observerLine(member, observer), "").busPort();
+            outsider.sendCommand(Protocol.Command.CLUSTER, "MEET", "127.0.0.1", "1", "" + busPort);
+            RedisServers.await(() -> outsider.clusterNodes().contains(observer.id()));
             outsider.configResetStat();
         }
         assertThat(outsider.info("stats")).contains("total_connections_received:0");
-        assertThat(warnings).singleElement().asString().contains(name, "CLUSTER FORGET");
+        assertThat(warnings).isEmpty();
         assertThat(member.clusterNodes().lines()).hasSize(1);
     }
 
-    private static void joinAndLeave(RedisInspector inspector, Jedis server, HostAndPort address, Address bindAddress)
-            throws Exception {
+    @Test
+    void aServerRestartsWithAnObserverInItsTable() throws Exception {
+        Jedis server = servers.start();
+        server.clusterAddSlotsRange(0, 16_383);
+        try (RedisObserver observer = new RedisObserver(inspector(server), Address.loopback(0), warning -> {})) {
+            server.clusterSaveConfig();
+            servers.restart(server);
+            try (Jedis again = new Jedis(RedisServers.addressOf(server))) {
+                RedisServers.await(() -> observerLine(again, observer).endsWith(" connected"));
+                assertThat(RedisNodeLine.parse(observerLine(again, observer), "")
+                                .isObserver())
+                        .isTrue();
+                assertThat(again.clusterShards())
+                        .filteredOn(shard -> !shard.getSlots().isEmpty())
+                        .hasSize(1);
+            }
+        }
+    }
+
+    private static String observerLine(Jedis server, RedisObserver observer) {
+        return server.clusterNodes()
+                .lines()
+                .filter(line -> line.startsWith(observer.id()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void joinNeedsConfirmationAndNoErrorRepeatsAPassword() {
+        assertThat(RedisServers.inspect("redis://user:secret@127.0.0.1:1").text())
+                .contains("HOST:PORT")
+                .doesNotContain("secret");
+        assumeFalse(Output.isInteractive());
+        RedisServers.Result unconfirmed = RedisServers.inspect("127.0.0.1:1", "--join");
+        assertThat(unconfirmed.exitCode()).isEqualTo(2);
+        assertThat(unconfirmed.text()).contains("CLUSTER FORGET", "--yes");
+    }
+
+    private static void joinAndLeave(RedisInspector inspector, Jedis server, Address bindAddress) throws Exception {
         List<String> warnings = new ArrayList<>();
-        try (RedisObserver observer = new RedisObserver(inspector, address, bindAddress, warnings::add)) {
-            assertThat(observer.snapshot().members()).hasSize(2);
-            assertThat(server.clusterNodes().lines())
-                    .hasSize(2)
-                    .allMatch(item -> item.contains("master") && item.contains(" connected"));
+        try (RedisObserver observer = new RedisObserver(inspector, bindAddress, warnings::add)) {
+            assertThat(snapshot(observer).members()).hasSize(2);
+            assertThat(server.clusterNodes().lines()).hasSize(2).allMatch(item -> item.contains(" connected"));
+            assertThat(observerLine(server, observer)).contains(":0@", " slave - ");
         }
         assertThat(server.clusterNodes().lines()).hasSize(1);
         assertThat(warnings).isEmpty();

@@ -3,8 +3,13 @@ package dev.grapevine.cli.inspect;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.cli.Main;
 import dev.grapevine.system.Prerequisites;
+import dev.grapevine.system.TestNetwork;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.Writer;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +33,11 @@ final class RedisServers implements AutoCloseable {
     private final List<String> options;
     private final Path folder;
     private final Map<Jedis, Process> servers = new LinkedHashMap<>();
+    private final Map<Jedis, List<String>> commands = new LinkedHashMap<>();
+    private TestNetwork network; // null on loopback
+
+    /** The exit code of a command, with its stdout followed by its stderr. */
+    record Result(int exitCode, String text) {}
 
     /** Uses the installed {@code redis-server}. Skips the test if there is none, or fails it in CI. */
     RedisServers() throws IOException {
@@ -40,6 +50,11 @@ final class RedisServers implements AutoCloseable {
         this.executable = executable;
         this.options = List.of(options);
         folder = Files.createTempDirectory("redis");
+    }
+
+    /** Runs each server on a host of its own, numbered from 1 in the order of their start. */
+    void runOn(TestNetwork network) {
+        this.network = network;
     }
 
     /**
@@ -55,34 +70,49 @@ final class RedisServers implements AutoCloseable {
             }
         } while (port > MAX_PORT || !isFree(port + BUS_OFFSET));
         Path directory = Files.createDirectory(folder.resolve("" + port));
-        List<String> command = new ArrayList<>(List.of(
+        int host = servers.size() + 1;
+        String ip = network == null ? "127.0.0.1" : network.address(host);
+        List<String> command = new ArrayList<>(network == null ? List.of() : network.on(host));
+        command.addAll(List.of(
                 executable,
                 "--port",
                 "" + port,
                 "--bind",
-                "127.0.0.1",
+                ip,
                 "--dir",
                 "" + directory,
                 "--logfile",
                 directory.resolve("log").toString()));
         command.addAll(List.of("--cluster-enabled", "yes", "--cluster-port", "" + (port + BUS_OFFSET)));
         command.addAll(List.of("--cluster-node-timeout", "1000", "--save", "", "--repl-diskless-sync-delay", "0"));
+        if (network != null) command.addAll(List.of("--protected-mode", "no"));
         command.addAll(options);
         command.addAll(List.of(extraOptions));
-        Process server = new ProcessBuilder(command)
+        Jedis client = new Jedis(ip, port);
+        commands.put(client, command);
+        launch(client);
+        return client;
+    }
+
+    /** Kills a server and starts it again with the same nodes.conf. */
+    void restart(Jedis client) throws IOException, InterruptedException {
+        kill(client);
+        launch(client);
+    }
+
+    private void launch(Jedis client) throws IOException {
+        Process server = new ProcessBuilder(commands.get(client))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        Jedis client = new Jedis("127.0.0.1", port);
         servers.put(client, server);
         await(() -> {
             assertThat(server.isAlive()).as("the server runs").isTrue();
-            try {
-                return client.ping().equals("PONG");
+            try (Jedis probe = new Jedis(addressOf(client))) {
+                return probe.ping().equals("PONG");
             } catch (JedisConnectionException e) {
                 return false;
             }
         });
-        return client;
     }
 
     /** Starts three masters with the slots 0-4999, 5000-9999 and the rest. */
@@ -103,7 +133,8 @@ final class RedisServers implements AutoCloseable {
             slot = last + 1;
         }
         for (Jedis master : masters.subList(1, size))
-            masters.getFirst().clusterMeet("127.0.0.1", addressOf(master).getPort());
+            masters.getFirst()
+                    .clusterMeet(addressOf(master).getHost(), addressOf(master).getPort());
         await(() -> masters.stream().allMatch(master -> master.clusterInfo().contains("cluster_state:ok")));
         return masters;
     }
@@ -111,7 +142,7 @@ final class RedisServers implements AutoCloseable {
     /** Adds a replica and waits until it has its master's data. */
     Jedis replicate(Jedis master) throws IOException, InterruptedException {
         Jedis replica = start();
-        master.clusterMeet("127.0.0.1", addressOf(replica).getPort());
+        master.clusterMeet(addressOf(replica).getHost(), addressOf(replica).getPort());
         String id = master.clusterMyId();
         await(() -> replica.clusterNodes().contains(id));
         replica.clusterReplicate(id);
@@ -127,14 +158,45 @@ final class RedisServers implements AutoCloseable {
         }
     }
 
-    void kill(Jedis client) throws InterruptedException {
-        Process server = servers.get(client);
-        if (server != null) server.destroyForcibly().waitFor();
+    /** Kills the servers at the same moment. */
+    void kill(Jedis... clients) throws InterruptedException {
+        for (Jedis client : clients) servers.get(client).destroyForcibly();
+        for (Jedis client : clients) servers.get(client).waitFor();
+    }
+
+    static RedisInspector inspector(HostAndPort contact) {
+        return new RedisInspector(new RedisClient(null, null, null), new RedisClient.Endpoint(contact, List.of()));
+    }
+
+    /** Runs {@code grapevine inspect redis --once}. */
+    static Result inspect(String... arguments) {
+        List<String> line = new ArrayList<>(List.of("inspect", "redis", "--once", "--no-color"));
+        line.addAll(List.of(arguments));
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int exitCode = Main.run(new PrintWriter(out), new PrintWriter(err), line.toArray(String[]::new));
+        return new Result(exitCode, out.toString() + err);
+    }
+
+    /** Runs {@code redis-cli}, confirming the question of {@code fix}. */
+    static Result cli(String... arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("redis-cli"));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        try (Writer in = process.outputWriter()) {
+            if (command.contains("fix")) in.write("yes\n");
+        }
+        String text = String.join("\n", process.inputReader().lines().toList());
+        return new Result(process.waitFor(), text);
     }
 
     /** Returns a server's log. */
     String log(Jedis client) throws IOException {
-        return Files.readString(folder.resolve(addressOf(client).getPort() + "/log"));
+        return Files.readString(directory(client).resolve("log"));
+    }
+
+    Path directory(Jedis client) {
+        return folder.resolve("" + addressOf(client).getPort());
     }
 
     static HostAndPort addressOf(Jedis client) {

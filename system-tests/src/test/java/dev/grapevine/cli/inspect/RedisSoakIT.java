@@ -48,7 +48,7 @@ class RedisSoakIT {
             String seed = RedisServers.addressOf(servers.getFirst()).toString();
             Path errors = folder.resolve("errors");
             Process observer = Distribution.process(
-                            "inspect", "redis", seed, "--join", "--bind", "127.0.0.1:0", "--json")
+                            "inspect", "redis", seed, "--join", "--yes", "--bind", "127.0.0.1:0", "--json")
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(errors.toFile())
                     .start();

@@ -52,5 +52,6 @@ public final class RunningInspector implements AutoCloseable {
     public void close() {
         thread.interrupt();
         http.shutdownNow();
+        within(TIMEOUT).until(() -> !thread.isAlive()); // it may be writing its report
     }
 }

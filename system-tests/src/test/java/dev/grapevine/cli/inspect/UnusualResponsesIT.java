@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 
 /** Tests responses that real nodes send only briefly, or never. */
@@ -49,15 +48,15 @@ class UnusualResponsesIT {
             respond(first, both);
             respond(other, both + "c 127.0.0.1:1@1 master,fail - 0 0 1 disconnected\n");
             assertThat(snapshot(first).reportsOn("127.0.0.1:1"))
-                    .containsExactly("failed in the view of " + name(other), "unknown in the view of " + name(first));
+                    .containsExactly(
+                            "failed in the view of " + name(other),
+                            "unknown in the view of " + name(first),
+                            "it does not respond to the inspector: Connection refused");
         }
     }
 
     private static InspectionSnapshot snapshot(ServerSocket first) throws Exception {
-        return new RedisInspector(DefaultJedisClientConfig.builder()
-                        .autoNegotiateProtocol(false)
-                        .build())
-                .snapshot(HostAndPort.from(name(first)));
+        return RedisServers.inspector(HostAndPort.from(name(first))).snapshot();
     }
 
     @Test

@@ -16,7 +16,6 @@ import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
 import dev.grapevine.store.PrivateFile;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -24,16 +23,23 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An observer inside a Redis or Valkey cluster. It joins as a member without data: it owns no slots, never votes, and
@@ -45,14 +51,14 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The protocol has no graceful leave. After {@link #close} the other nodes list this one as failed until each of
- * them receives {@code CLUSTER FORGET} with its {@link #id}. A node that will restart should therefore have a
- * {@linkplain RedisNodeBuilder#dataDirectory data directory}.
+ * <p>It has no client port, and the servers list it as a replica of no master, so clients and {@code redis-cli} skip it.
+ * The protocol has no graceful leave: see {@link #close}.
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
  * the node.
  */
 public final class RedisNode implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RedisNode.class);
     private static final int MAX_STREAMS = 8_192;
     private static final int MEET_ATTEMPTS = 3;
     private static final long MIN_MEET_TIMEOUT_MILLIS = 3_000;
@@ -64,7 +70,9 @@ public final class RedisNode implements AutoCloseable {
     private final CountDownLatch accepted = new CountDownLatch(1);
     private final EventLoop loop;
     private final SocketDriver host;
-    private final ClientPort clients;
+    private final Departure departure;
+    private final AtomicBoolean isStopped = new AtomicBoolean();
+    private volatile CompletableFuture<RedisEvent.SeedChecked> seedChecked = new CompletableFuture<>();
 
     RedisNode(
             RedisSettings settings,
@@ -72,20 +80,20 @@ public final class RedisNode implements AutoCloseable {
             @Nullable Path file,
             EventLoop loop,
             Sockets bus,
-            ServerSocket clients,
+            Departure departure,
             @Nullable SSLContext tls,
             RandomGenerator random,
             List<Consumer<? super RedisEvent>> listeners) {
         this.settings = settings;
         this.file = file;
         this.loop = loop;
+        this.departure = departure;
         this.listeners = new CopyOnWriteArrayList<>(listeners);
-        DriverSettings limits = DriverSettings.named("redis-" + settings.port())
+        DriverSettings limits = DriverSettings.named("redis-" + settings.busPort())
                 .maxStreams(MAX_STREAMS, MAX_STREAMS)
                 .streamIdle(IDLE_TIMEOUT);
         Machine machine = new RedisMachine(settings, nodesConf, random);
         this.host = loop.start(tls == null ? machine : new TlsMachine(machine, tls), bus, limits, this::onEvent);
-        this.clients = new ClientPort(host, clients);
     }
 
     /**
@@ -106,11 +114,6 @@ public final class RedisNode implements AutoCloseable {
     /** Returns this node's id. */
     public String id() {
         return settings.id();
-    }
-
-    /** Returns the client port, which serves the topology and redirects. */
-    public int port() {
-        return settings.port();
     }
 
     /** Returns the address of the cluster bus. */
@@ -180,20 +183,23 @@ public final class RedisNode implements AutoCloseable {
     }
 
     /**
-     * Joins a cluster through any of the seeds, if this node has none yet.
+     * Joins a cluster through any of the seeds. A node that has a cluster never joins another.
      *
      * @param seeds see {@link RedisNodeBuilder#seeds}
-     * @throws IOException if no seed accepts this node
+     * @throws IOException if no seed accepts this node, or the first one to respond belongs to another cluster
      */
     public void meet(List<String> seeds) throws IOException {
         List<Address> targets = new ArrayList<>();
         for (String seed : seeds) targets.add(RedisNodeBuilder.bus(seed));
+        long timeoutMillis = Math.max(MIN_MEET_TIMEOUT_MILLIS, settings.timeoutMillis() / 2);
+        boolean hasCluster = members().size() > 1;
+        seedChecked = new CompletableFuture<>();
         try {
             // Retry: a handshake that exceeds the node timeout fails silently.
             for (int i = 0; i < MEET_ATTEMPTS; i++) {
                 for (Address target : targets) host.post(new RedisCommand.Meet(target));
-                if (accepted.await(
-                        Math.max(MIN_MEET_TIMEOUT_MILLIS, settings.timeoutMillis() / 2), TimeUnit.MILLISECONDS)) return;
+                if (hasCluster) checkSeed(timeoutMillis);
+                if (accepted.await(timeoutMillis, TimeUnit.MILLISECONDS)) return;
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -201,6 +207,17 @@ public final class RedisNode implements AutoCloseable {
         throw new IOException(
                 "the cluster's bus at " + targets + " has not accepted this node; check that both sides can connect,"
                         + " including to local port " + bus().port());
+    }
+
+    private void checkSeed(long timeoutMillis) throws IOException, InterruptedException {
+        try {
+            RedisEvent.SeedChecked seed = seedChecked.get(timeoutMillis, TimeUnit.MILLISECONDS);
+            if (!seed.isSameCluster())
+                throw new IOException("the bus at " + seed.bus() + " belongs to another cluster than this node;"
+                        + " use a new node with an empty data directory for each cluster");
+        } catch (TimeoutException | ExecutionException e) {
+            // No seed responds, but the members known from before may.
+        }
     }
 
     private Object execute(RedisCommand command) {
@@ -214,6 +231,7 @@ public final class RedisNode implements AutoCloseable {
 
     private void onEvent(Event event) {
         if (!(event instanceof RedisEvent published)) return; // other events only feed the metrics
+        if (published instanceof RedisEvent.SeedChecked seed) seedChecked.complete(seed);
         if (published instanceof RedisEvent.ConfigChanged(String nodesConf) && file != null)
             try {
                 PrivateFile.write(file, nodesConf);
@@ -226,11 +244,57 @@ public final class RedisNode implements AutoCloseable {
         for (Consumer<? super RedisEvent> listener : listeners) listener.accept(published);
     }
 
-    /** Stops immediately and releases the ports. */
-    @Override
-    public void close() {
-        clients.close();
+    /**
+     * Stops, and sends {@code CLUSTER FORGET} to every server with the {@linkplain RedisNodeBuilder#credentials
+     * credentials}. An unreachable server delays this by a few seconds.
+     *
+     * @return the reason for each server that may still list this node, by its address; empty if there is none
+     * @throws IllegalStateException if the node has already stopped
+     */
+    public Map<String, String> leave() {
+        if (isStopped.get()) throw new IllegalStateException("the node has already stopped");
+        List<Address> servers = members().stream()
+                .map(member -> Address.parse(member.name(), 0))
+                .filter(Objects::nonNull)
+                .filter(address -> address.port() != 0)
+                .toList();
+        // First while running, so that no server sees this node fail; then for handshakes that were under way.
+        Map<String, String> failures = new TreeMap<>(departure.forget(servers, id()));
+        stop();
+        failures.putAll(departure.forget(
+                servers.stream()
+                        .filter(server -> !failures.containsKey(server.toString()))
+                        .toList(),
+                id()));
+        return failures;
+    }
+
+    /** Stops immediately. The servers list this node as failed until it returns or they get {@code CLUSTER FORGET}. */
+    public void stop() {
+        if (isStopped.getAndSet(true)) return;
         host.close();
         loop.close();
+    }
+
+    /**
+     * {@linkplain #leave Leaves} the cluster, and logs the servers that may still list this node with the command that
+     * cleans up. A node with a {@linkplain RedisNodeBuilder#dataDirectory data directory} is expected to return, so it
+     * only {@linkplain #stop stops}.
+     */
+    @Override
+    public synchronized void close() {
+        try {
+            if (isStopped.get() || file != null) return;
+            Map<String, String> failures = leave();
+            if (!failures.isEmpty())
+                LOG.warn(
+                        "the observer may still be listed by {}; once all servers respond, run:"
+                                + " redis-cli --cluster call {} CLUSTER FORGET {}",
+                        failures,
+                        failures.keySet().iterator().next(),
+                        id());
+        } finally {
+            stop();
+        }
     }
 }

@@ -6,9 +6,7 @@ import dev.grapevine.redis.RedisSettings;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -32,15 +30,13 @@ public final class RedisNodeBuilder {
     private String announced = "";
     private @Nullable Path dataDirectory;
     private @Nullable SSLContext tls;
+    private List<String> credentials = List.of();
     private List<String> seeds = List.of();
     private Duration nodeTimeout = Duration.ofMillis(RedisSettings.DEFAULT_TIMEOUT_MILLIS);
 
     RedisNodeBuilder() {}
 
-    /**
-     * Sets the client address; as in Redis, the bus port is 10,000 higher. Defaults to all addresses and two free
-     * ports.
-     */
+    /** Sets the bus address, which the servers connect to. Defaults to all addresses and a free port. */
     public RedisNodeBuilder bind(Address bind) {
         this.bind = bind;
         return this;
@@ -54,6 +50,7 @@ public final class RedisNodeBuilder {
 
     /**
      * Persists the node's id and table in nodes.conf in this directory, so that it keeps its identity across restarts.
+     * The directory belongs to one process and one cluster.
      */
     public RedisNodeBuilder dataDirectory(Path dataDirectory) {
         this.dataDirectory = dataDirectory;
@@ -76,11 +73,22 @@ public final class RedisNodeBuilder {
     }
 
     /**
-     * Enables TLS on the bus and the client port, for clusters with {@code tls-cluster}. The other nodes must trust the
+     * Enables TLS on the bus and for {@link RedisNode#leave}, for clusters with {@code tls-cluster}. The other nodes must trust the
      * certificate for both client and server authentication.
      */
     public RedisNodeBuilder tls(SSLContext tls) {
         this.tls = tls;
+        return this;
+    }
+
+    /**
+     * Sets the user and password for {@link RedisNode#leave}; the user needs only {@code CLUSTER FORGET}. They are sent
+     * to every server known from the bus, which is unauthenticated without {@link #tls}.
+     *
+     * @param user {@code default} for {@code requirepass}
+     */
+    public RedisNodeBuilder credentials(String user, String password) {
+        this.credentials = List.of(user, password);
         return this;
     }
 
@@ -93,7 +101,8 @@ public final class RedisNodeBuilder {
     /**
      * Starts the node and joins the cluster.
      *
-     * @throws IOException if a port is in use, the directory is unusable, or no seed responds
+     * @throws IOException if a port is in use, the directory is unusable, no seed responds, or a seed belongs to
+     *     another cluster than the directory
      */
     public RedisNode start() throws IOException {
         // IPv6 nodes cannot reach an IPv4-only socket.
@@ -103,17 +112,13 @@ public final class RedisNodeBuilder {
                 ? null
                 : Files.createDirectories(dataDirectory).resolve("nodes.conf");
         String stored = file != null && Files.exists(file) ? Files.readString(file) : "";
-        RedisNode node = null;
-        while (node == null) {
-            Sockets bus = Sockets.bind(bind.port() == 0 ? bind : bind.withPort(bind.port() + BUS_OFFSET));
-            Address clientAddress = bind.withPort(bus.address().port() - BUS_OFFSET);
-            try {
-                node = start(clientAddress, bus, ClientPort.bind(clientAddress, tls), stored, file, random);
-            } catch (IOException | RuntimeException e) {
-                bus.close();
-                // With automatic ports, retry if the matching client port is in use.
-                if (bind.port() != 0 || !(e instanceof BindException)) throw e;
-            }
+        Sockets bus = Sockets.bind(bind);
+        RedisNode node;
+        try {
+            node = start(bus, stored, file, random);
+        } catch (IOException | RuntimeException e) {
+            bus.close();
+            throw e;
         }
         try {
             if (!seeds.isEmpty()) node.meet(seeds);
@@ -124,37 +129,29 @@ public final class RedisNodeBuilder {
         }
     }
 
-    private RedisNode start(
-            Address clientAddress,
-            Sockets bus,
-            ServerSocket clients,
-            String stored,
-            @Nullable Path file,
-            RandomGenerator random)
+    private RedisNode start(Sockets bus, String stored, @Nullable Path file, RandomGenerator random)
             throws IOException {
+        RedisSettings settings = new RedisSettings(
+                stored.isBlank() ? RedisSettings.randomId(random) : RedisSettings.idIn(stored),
+                !announced.isEmpty() || bind.isWildcard() ? announced : bind.host(),
+                0,
+                bus.address().port(),
+                nodeTimeout.toMillis(),
+                true);
+        EventLoop loop = EventLoop.start("redis-" + settings.busPort());
         try {
-            RedisSettings settings = new RedisSettings(
-                    stored.isBlank() ? RedisSettings.randomId(random) : RedisSettings.idIn(stored),
-                    !announced.isEmpty() || bind.isWildcard() ? announced : bind.host(),
-                    clientAddress.port(),
-                    clientAddress.port() + BUS_OFFSET,
-                    nodeTimeout.toMillis(),
-                    true);
-            EventLoop loop = EventLoop.start("redis-" + clientAddress.port());
-            try {
-                return new RedisNode(settings, stored, file, loop, bus, clients, tls, random, listeners);
-            } catch (RuntimeException e) {
-                loop.close();
-                throw e;
-            }
-        } catch (IOException | RuntimeException e) {
-            clients.close();
+            Departure departure = new Departure(credentials, tls);
+            return new RedisNode(settings, stored, file, loop, bus, departure, tls, random, listeners);
+        } catch (RuntimeException e) {
+            loop.close();
             throw e;
         }
     }
 
     /** Returns the bus address of a seed. */
     static Address bus(String seed) throws IOException {
+        if (!seed.matches("[^@/]*(@\\d+)?")) // never repeated, since it may hold a password
+        throw new IllegalArgumentException("give a seed as host:port, without a scheme, user or password");
         int at = seed.indexOf('@');
         String client = at < 0 ? seed : seed.substring(0, at);
         Address literal = Address.parse(client, DEFAULT_PORT);

@@ -8,8 +8,6 @@ import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent.Published;
 import dev.grapevine.redis.RedisMember;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +30,7 @@ class RedisNodeIT {
     }
 
     private static String seed(RedisNode node) {
-        return "127.0.0.1:" + node.port();
+        return "127.0.0.1:0@" + node.bus().port();
     }
 
     @Test
@@ -43,7 +41,7 @@ class RedisNodeIT {
             try (RedisNode second =
                     node().dataDirectory(folder).seeds(List.of(seed(first))).start()) {
                 id = second.id();
-                port = second.port();
+                port = second.bus().port();
                 assertThat(second.members()).extracting(RedisMember::id).containsExactly(id, first.id());
                 Path nodesConf = folder.resolve("nodes.conf");
                 await().atMost(TIMEOUT)
@@ -74,36 +72,41 @@ class RedisNodeIT {
         }
     }
 
-    /** Sends {@code text} to the client port and returns everything received until the connection closes. */
-    private static String exchange(RedisNode node, String text) throws IOException {
-        try (Socket client = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
-            client.setSoTimeout(10_000);
-            client.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
-            return new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+    @Test
+    void aDirectoryNeverJoinsASecondCluster(@TempDir Path folder) throws Exception {
+        try (RedisNode first = node().start();
+                RedisNode other = node().start()) {
+            try (RedisNode node =
+                    node().dataDirectory(folder).seeds(List.of(seed(first))).start()) {
+                Path nodesConf = folder.resolve("nodes.conf");
+                await().atMost(TIMEOUT)
+                        .until(() -> Files.exists(nodesConf)
+                                && Files.readString(nodesConf).contains(first.id()));
+                assertThat(node.members()).hasSize(2);
+            }
+            assertThatThrownBy(() -> node().dataDirectory(folder)
+                            .seeds(List.of(seed(other)))
+                            .start())
+                    .hasMessageContaining("another cluster");
+            assertThat(other.members()).hasSize(1);
         }
     }
 
     @Test
-    void ignoresHttpRequestsAndOversizedCommands() throws Exception {
-        try (RedisNode node = node().start()) {
-            assertThat(exchange(node, "POST / HTTP/1.1\r\nHost: x\r\n\r\nPING\r\nQUIT\r\n"))
-                    .isEmpty();
-            assertThat(exchange(node, "PUT / HTTP/1.1\r\nHost: x\r\n\r\nPING\r\nQUIT\r\n"))
-                    .doesNotContain("PONG");
-            String half = "$40000\r\n" + "x".repeat(40_000) + "\r\n";
-            assertThat(exchange(node, "*3\r\n$7\r\nPUBLISH\r\n" + half + half + "QUIT\r\n"))
-                    .startsWith("-ERR too long");
-        }
+    void neverRepeatsAPasswordInASeed() {
+        assertThatThrownBy(() -> RedisNode.join("redis://user:secret@127.0.0.1:6379"))
+                .hasMessageContaining("host:port")
+                .hasMessageNotContaining("secret");
     }
 
     @Test
     void reportsAnUnreachableSeed() throws Exception {
         int free;
         try (RedisNode gone = node().start()) {
-            free = gone.port();
+            free = gone.bus().port();
         }
-        assertThatThrownBy(() -> node().seeds(List.of("127.0.0.1:" + free)).start())
+        assertThatThrownBy(() -> node().seeds(List.of("127.0.0.1:0@" + free)).start())
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("127.0.0.1:" + (free + 10_000));
+                .hasMessageContaining("127.0.0.1:" + free);
     }
 }

@@ -1,0 +1,189 @@
+package dev.grapevine.cli.inspect;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertificateException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.ClientSetInfoConfig;
+import redis.clients.jedis.DefaultJedisClientConfig;
+import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.JedisClientConfig;
+import redis.clients.jedis.exceptions.JedisDataException;
+import redis.clients.jedis.exceptions.JedisException;
+
+/** Sends commands to single Redis servers, each over a connection of its own. */
+final class RedisClient {
+    private static final int TIMEOUT_MILLIS = 3_000;
+
+    /**
+     * A server to connect to.
+     *
+     * @param certificateNames its certificate must be for one of these; if empty, any trusted certificate will do
+     */
+    record Endpoint(HostAndPort address, List<String> certificateNames) {}
+
+    /**
+     * The TLS settings.
+     *
+     * @param hasOwnCa whether only the cluster's own certificate authority is trusted
+     */
+    record Tls(SSLContext context, boolean hasOwnCa) {}
+
+    /** A server's error reply, as opposed to a failure to reach it. */
+    static final class ErrorReplyException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        ErrorReplyException(String message) {
+            super(message);
+        }
+    }
+
+    private final JedisClientConfig config;
+    private final @Nullable Tls tls;
+
+    RedisClient(@Nullable String user, @Nullable String password, @Nullable Tls tls) {
+        this.tls = tls;
+        config = DefaultJedisClientConfig.builder()
+                .autoNegotiateProtocol(false)
+                .clientSetInfoConfig(ClientSetInfoConfig.DISABLED)
+                .timeoutMillis(TIMEOUT_MILLIS)
+                .user(user)
+                .password(password)
+                .build();
+    }
+
+    @Nullable
+    Tls tls() {
+        return tls;
+    }
+
+    /**
+     * Returns how to reach a node that the cluster lists. Servers list IP addresses while certificates usually name
+     * hosts, so a certificate from the cluster's own authority is enough, as it is between the servers.
+     */
+    Endpoint endpoint(RedisNodeLine node, Endpoint contact) {
+        HostAndPort address = new HostAndPort(node.host(), node.port());
+        if (tls == null || tls.hasOwnCa()) return new Endpoint(address, List.of());
+        String announced = node.hostname().isEmpty() ? node.host() : node.hostname();
+        return new Endpoint(
+                address, List.of(announced, contact.certificateNames().getFirst(), node.host()));
+    }
+
+    /** Reads a server's view with {@code CLUSTER NODES}, {@code CLUSTER INFO} and {@code INFO}. */
+    RedisReply query(Endpoint server) throws IOException {
+        return call(server, jedis -> {
+            Map<String, RedisNodeLine> nodes = new LinkedHashMap<>();
+            jedis.clusterNodes()
+                    .lines()
+                    .map(line -> RedisNodeLine.parse(line, server.address().getHost()))
+                    .filter(node -> !node.is("handshake")) // its id is made up, and it may never join
+                    .forEach(node -> nodes.put(node.id(), node));
+            Map<String, String> info = new HashMap<>();
+            String denied = "";
+            for (Supplier<String> command : List.<Supplier<String>>of(jedis::info, jedis::clusterInfo))
+                try {
+                    command.get()
+                            .lines()
+                            .map(line -> line.split(":", 2))
+                            .filter(field -> field.length == 2)
+                            .forEach(field -> info.put(field[0], field[1]));
+                } catch (JedisDataException e) {
+                    denied = String.valueOf(e.getMessage());
+                }
+            return new RedisReply(nodes, info, denied);
+        });
+    }
+
+    /** Sends {@code CLUSTER FORGET}. Afterwards the server does not know the id, whether or not it did before. */
+    void forget(Endpoint server, String id) throws IOException {
+        try {
+            call(server, jedis -> jedis.clusterForget(id));
+        } catch (ErrorReplyException e) {
+            if (!String.valueOf(e.getMessage()).contains("Unknown node")) throw e;
+        }
+    }
+
+    /** Returns a configuration value, or {@code fallback} if it is absent or the user may not read it. */
+    String setting(Endpoint server, String name, String fallback) throws IOException {
+        try {
+            return call(server, jedis -> jedis.configGet(name).getOrDefault(name, fallback));
+        } catch (ErrorReplyException e) {
+            return fallback;
+        }
+    }
+
+    private <T> T call(Endpoint server, Function<Jedis, T> commands) throws IOException {
+        try (Socket socket = connect(server);
+                Jedis jedis = new Jedis(() -> socket, config)) {
+            return commands.apply(jedis);
+        } catch (JedisDataException e) {
+            throw new ErrorReplyException(explain(e));
+        } catch (IOException | JedisException | IllegalArgumentException e) {
+            throw new IOException(explain(e), e);
+        }
+    }
+
+    private Socket connect(Endpoint server) throws IOException {
+        List<String> names = server.certificateNames();
+        for (int i = 0; i < names.size() - 1; i++)
+            try {
+                return connect(server.address(), names.get(i));
+            } catch (SSLHandshakeException e) {
+                // The certificate may be for the next name.
+            }
+        return connect(server.address(), names.isEmpty() ? null : names.getLast());
+    }
+
+    private Socket connect(HostAndPort address, @Nullable String certificateName) throws IOException {
+        Socket socket = new Socket();
+        try {
+            socket.connect(new InetSocketAddress(address.getHost(), address.getPort()), TIMEOUT_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.setTcpNoDelay(true);
+            if (tls == null) return socket;
+            String peer = certificateName == null ? address.getHost() : certificateName;
+            SSLSocket encrypted =
+                    (SSLSocket) tls.context().getSocketFactory().createSocket(socket, peer, address.getPort(), true);
+            SSLParameters parameters = encrypted.getSSLParameters();
+            if (certificateName != null) parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            encrypted.setSSLParameters(parameters);
+            encrypted.startHandshake();
+            return encrypted;
+        } catch (IOException | IllegalArgumentException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    /** Returns the root cause, with advice if there is any for that cause. */
+    private String explain(Throwable error) {
+        Throwable cause = error;
+        for (Throwable next = error.getCause(); next != null; next = next.getCause()) cause = next;
+        String reason = String.valueOf(cause.getMessage()).replaceFirst("\\.$", "");
+        if (reason.startsWith("NOAUTH")) return reason + "; set the password in REDISCLI_AUTH";
+        if (reason.startsWith("WRONGPASS")) return reason + "; check --user and REDISCLI_AUTH";
+        if (cause instanceof CertPathBuilderException)
+            return "its certificate is not trusted; give its authority with --cacert";
+        if (cause instanceof CertificateException && reason.startsWith("No "))
+            return reason + "; use the host name in its certificate, or give that name with --sni";
+        if (reason.matches(".*(certificate_required|bad_certificate|unknown_ca).*"))
+            return reason + "; it wants a client certificate that it trusts: give --cert and --key";
+        if (reason.matches("(Connection reset|Broken pipe|Unexpected end of stream).*"))
+            return reason + (tls == null ? "; if this port has TLS, use --tls" : "; it may want --cert and --key");
+        if (reason.equals("Read timed out") && tls != null) return reason + "; it hangs, or this port has no TLS";
+        return reason;
+    }
+}

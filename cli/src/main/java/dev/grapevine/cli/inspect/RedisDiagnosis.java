@@ -1,0 +1,212 @@
+package dev.grapevine.cli.inspect;
+
+import static dev.grapevine.cli.inspect.RedisNodeLine.ranges;
+import static dev.grapevine.cli.inspect.RedisTopology.names;
+
+import dev.grapevine.redis.Slots;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Decides from the servers' replies whether a Redis cluster works, and explains what is wrong. */
+final class RedisDiagnosis {
+    private final RedisTopology cluster;
+    private final List<String> outages = new ArrayList<>();
+    private final List<String> faults = new ArrayList<>();
+    private final List<String> doubts = new ArrayList<>();
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    /**
+     * Examines a cluster.
+     *
+     * @param duplicates a description of each node id that several processes use
+     */
+    RedisDiagnosis(RedisTopology cluster, List<String> duplicates) {
+        this.cluster = cluster;
+        checkClusterState();
+        checkCoverage();
+        for (String duplicate : duplicates) {
+            faults.add("two processes use one node id");
+            warnings.add(duplicate + ". Stop the one that was started from a copy of nodes.conf.");
+        }
+        checkMembers();
+        checkLinks();
+        checkReplication();
+        checkSlotMaps();
+        checkMigrationsAndEpochs();
+    }
+
+    ClusterHealth health() {
+        if (!outages.isEmpty()) return ClusterHealth.down(String.join("; ", outages));
+        // A fault says that the cluster serves, which is not known while there is doubt.
+        if (!doubts.isEmpty()) return ClusterHealth.unknown(doubts.getFirst());
+        if (!faults.isEmpty()) return ClusterHealth.degraded(faults.getFirst());
+        int servers = cluster.servers().size();
+        return ClusterHealth.healthy("all " + Slots.COUNT + " slots are served, and "
+                + (servers == 1 ? "the only server reports" : "all " + servers + " servers report")
+                + " cluster_state:ok");
+    }
+
+    List<String> warnings() {
+        return List.copyOf(warnings);
+    }
+
+    private static List<RedisNodeLine> filter(List<RedisNodeLine> nodes, Predicate<RedisNodeLine> condition) {
+        return nodes.stream().filter(condition).toList();
+    }
+
+    private void checkClusterState() {
+        List<RedisNodeLine> responding = cluster.responding();
+        List<RedisNodeLine> down =
+                filter(responding, node -> cluster.replyOf(node).isClusterDown());
+        if (!down.isEmpty()) {
+            String summary = "CLUSTERDOWN on " + down.size() + " of " + responding.size() + " responding servers";
+            // A master that was replaced during a split still refuses the clients on its side.
+            boolean failsRequests = down.stream().anyMatch(node -> !node.slots().isEmpty());
+            (failsRequests || down.size() == responding.size() ? outages : faults).add(summary);
+            if (down.size() < responding.size()) warnings.add("CLUSTERDOWN on " + names(down) + ".");
+        }
+        for (RedisNodeLine node : responding) {
+            RedisReply reply = cluster.replyOf(node);
+            if (!reply.denied().isEmpty())
+                doubts.add(node.name() + " refuses INFO or CLUSTER INFO (" + reply.denied() + ")");
+            else if (reply.field("cluster_state").isEmpty()) doubts.add(node.name() + " reports no cluster_state");
+        }
+    }
+
+    private void checkCoverage() {
+        int unserved = cluster.unassigned().cardinality();
+        if (unserved > 0) warnings.add(unserved + " of " + Slots.COUNT + " slots have no owner.");
+        if (unserved > 0 && unserved < Slots.COUNT)
+            warnings.add("Assign slots " + ranges(cluster.unassigned()) + " with redis-cli --cluster fix.");
+        List<RedisNodeLine> lost =
+                filter(cluster.masters(), node -> !problemOf(node).isEmpty());
+        for (RedisNodeLine master : lost) {
+            unserved += cluster.slotsOf(master).cardinality();
+            warnings.add("Uncovered: slots " + ranges(cluster.slotsOf(master)) + " of " + master.name() + ", "
+                    + problemOf(master) + ".");
+        }
+        for (RedisNodeLine master : lost) warnings.add(RedisFailover.outlook(cluster, master));
+        if (unserved > 0) outages.add(unserved + " of " + Slots.COUNT + " slots have no working master");
+        for (RedisNodeLine master : cluster.masters()) {
+            RedisReply reply = cluster.replyOf(master);
+            if (reply.field("loading").equals("1")) outages.add(master.name() + " is loading its data");
+            else if (reply.field("min_slaves_good_slaves").equals("0"))
+                outages.add(master.name() + " refuses writes: it has fewer replicas than min-replicas-to-write");
+            if (reply.field("rdb_last_bgsave_status").equals("err")
+                    || reply.field("aof_last_write_status").equals("err"))
+                faults.add(master.name() + " cannot save its data, and by default refuses writes until it can");
+        }
+    }
+
+    /** Returns why a node is out of service, as a relative clause; empty if nothing shows that it is. */
+    private String problemOf(RedisNodeLine node) {
+        if (cluster.statusOf(node).equals("failed"))
+            return cluster.responds(node) ? "which responds but is marked as failed" : "which has failed";
+        if (!cluster.isLost(node)) return "";
+        return node.is("noaddr") ? "whose address another node has taken" : "which does not respond";
+    }
+
+    private void checkMembers() {
+        List<RedisNodeLine> servers = cluster.servers();
+        List<RedisNodeLine> lost = filter(servers, node -> !problemOf(node).isEmpty());
+        if (lost.size() == 1) faults.add("it serves without " + names(lost) + ", " + problemOf(lost.getFirst()));
+        else if (!lost.isEmpty()) faults.add("it serves without " + lost.size() + " of " + servers.size() + " servers");
+        for (RedisNodeLine node : servers)
+            if (!cluster.responds(node) && !lost.contains(node))
+                doubts.add(node.name() + " does not respond to the inspector (" + cluster.errorOf(node)
+                        + "), but no server suspects it");
+        for (RedisNodeLine node : cluster.nodes())
+            if (node.isObserver() && cluster.statusOf(node).equals("failed"))
+                warnings.add("The observer " + node.name() + " has stopped. Remove it with: redis-cli --cluster call "
+                        + cluster.responding().getFirst().name() + " CLUSTER FORGET " + node.id());
+    }
+
+    /** Finds servers that respond to the inspector but not to each other. */
+    private void checkLinks() {
+        List<RedisNodeLine> responding = cluster.responding();
+        Map<String, List<RedisNodeLine>> reportersByUnreached = new TreeMap<>();
+        for (RedisNodeLine node : responding) {
+            RedisReply reply = cluster.replyOf(node);
+            List<RedisNodeLine> unreached =
+                    filter(responding, other -> !reply.statusOf(other.id()).equals("alive"));
+            List<RedisNodeLine> unlisted =
+                    filter(unreached, other -> !reply.nodes().containsKey(other.id()));
+            if (!unlisted.isEmpty()) faults.add(node.name() + " does not list " + names(unlisted));
+            unreached = filter(unreached, other -> !unlisted.contains(other));
+            if (!unreached.isEmpty())
+                reportersByUnreached
+                        .computeIfAbsent(names(unreached), key -> new ArrayList<>())
+                        .add(node);
+        }
+        reportersByUnreached.forEach((unreached, reporters) -> {
+            faults.add("some servers cannot reach each other");
+            warnings.add("Network split or recent restart (inferred): the inspector reaches " + unreached
+                    + ", flagged as failing by " + names(reporters) + ".");
+        });
+    }
+
+    private void checkReplication() {
+        for (RedisNodeLine node : cluster.responding()) {
+            RedisReply reply = cluster.replyOf(node);
+            if (!reply.field("master_link_status").equals("down")) continue;
+            String link = "replication link from " + cluster.nameOf(node.master()) + " to " + node.name()
+                    + (reply.field("master_sync_in_progress").equals("1") ? " is down (synchronizing)" : " is down");
+            faults.add("the " + link);
+            warnings.add("The " + link + ".");
+        }
+        List<RedisNodeLine> alone = filter(
+                cluster.masters(),
+                master -> problemOf(master).isEmpty()
+                        && cluster.replicasOf(master).stream()
+                                .noneMatch(replica -> problemOf(replica).isEmpty()));
+        if (!alone.isEmpty()) warnings.add("No working replica, so no failover, for " + names(alone) + ".");
+    }
+
+    private void checkSlotMaps() {
+        for (RedisNodeLine server : cluster.responding()) {
+            Map<String, RedisNodeLine> view = cluster.replyOf(server).nodes();
+            BitSet differing = new BitSet();
+            for (RedisNodeLine node : cluster.nodes()) {
+                RedisNodeLine seen = view.get(node.id());
+                BitSet slots = (BitSet) cluster.slotsOf(node).clone();
+                if (seen != null) slots.xor(seen.slots());
+                differing.or(slots);
+            }
+            if (differing.isEmpty()) continue;
+            Set<String> owners = new TreeSet<>();
+            for (RedisNodeLine seen : view.values())
+                if (seen.slots().intersects(differing)) owners.add(cluster.nameOf(seen.id()));
+            faults.add("the servers disagree about who owns slots");
+            warnings.add(server.name() + " sees " + differing.cardinality() + " slots with different owners: "
+                    + (owners.isEmpty() ? "none" : String.join(", ", owners)));
+        }
+    }
+
+    private void checkMigrationsAndEpochs() {
+        for (RedisNodeLine node : cluster.responding()) {
+            Map<String, List<String>> moves = new TreeMap<>();
+            for (String move : node.migrations()) {
+                String[] ends = move.substring(1, move.length() - 1).split("-[<>]-");
+                String direction = (move.contains(">") ? " to " : " from ") + cluster.nameOf(ends[1]);
+                moves.computeIfAbsent(direction, key -> new ArrayList<>()).add(ends[0]);
+            }
+            moves.forEach((direction, slots) ->
+                    warnings.add(node.name() + " is moving slots" + direction + ": " + String.join(", ", slots) + "."));
+        }
+        Map<Long, List<String>> epochs = new TreeMap<>();
+        for (RedisNodeLine node : cluster.nodes())
+            if (!node.slots().isEmpty())
+                epochs.computeIfAbsent(node.epoch(), key -> new ArrayList<>()).add(node.name());
+        epochs.forEach((epoch, masters) -> {
+            if (masters.size() > 1)
+                warnings.add(String.join(" and ", masters) + " have the same epoch, " + epoch + ".");
+        });
+    }
+}
