@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  grapevine inspect cassandra 10.0.0.5 --cluster 'Test Cluster'",
-            "  grapevine inspect cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
+            "  grapevine inspect cassandra 10.0.0.5 --cluster prod --jmx --http 127.0.0.1:8501",
             "  grapevine inspect cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
         })
 public final class InspectCassandraCommand implements Callable<Integer> {
@@ -54,7 +54,8 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     @Option(
             names = "--bind",
             paramLabel = "ADDRESS[:PORT]",
-            description = "Where to listen for the nodes' responses (default: a free port).")
+            description =
+                    "Where to listen for the nodes' responses (default: the first free port from 7610). A node keeps 51 MBeans for each address and port that it has seen..")
     private @Nullable String bind;
 
     @Option(
@@ -72,6 +73,9 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     private boolean tls;
 
     @Mixin
+    private CassandraJmxOptions jmx = new CassandraJmxOptions();
+
+    @Mixin
     private InspectOptions options = new InspectOptions();
 
     @Mixin
@@ -83,22 +87,23 @@ public final class InspectCassandraCommand implements Callable<Integer> {
         Address listen = bind == null ? CassandraObserver.localAddressFor(contact) : address(output.address(bind, 0));
         Address advertised = advertise == null ? listen : address(output.address(advertise, listen.port()));
         String className = partitioner.contains(".") ? partitioner : "org.apache.cassandra.dht." + partitioner;
-        try (CassandraInspector inspector = new CassandraInspector(contact, listener -> {
-            try {
-                return CassandraObserver.open(
-                        cluster,
-                        listen,
-                        advertised,
-                        tls ? SSLContext.getDefault() : null,
-                        List.of(contact),
-                        settings -> settings.partitioner(className),
-                        listener);
-            } catch (NoSuchAlgorithmException e) {
-                throw new IOException("cannot load the default TLS context: " + e.getMessage(), e);
-            } catch (IllegalArgumentException e) {
-                throw output.usageError(e.getMessage());
-            }
-        })) {
+        try (CassandraInspector inspector =
+                new CassandraInspector(contact, jmx.open(output, contact.port()), listener -> {
+                    try {
+                        return CassandraObserver.open(
+                                cluster,
+                                listen,
+                                advertised,
+                                tls ? SSLContext.getDefault() : null,
+                                List.of(contact),
+                                settings -> settings.partitioner(className),
+                                listener);
+                    } catch (NoSuchAlgorithmException e) {
+                        throw new IOException("cannot load the default TLS context: " + e.getMessage(), e);
+                    } catch (IllegalArgumentException e) {
+                        throw output.usageError(e.getMessage());
+                    }
+                })) {
             // Wait for outstanding responses on Ctrl-C too, so that no node fails to deliver one.
             Runtime.getRuntime().addShutdownHook(new Thread(inspector::close));
             return options.run(output, inspector);

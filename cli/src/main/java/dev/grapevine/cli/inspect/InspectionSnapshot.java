@@ -37,7 +37,8 @@ record InspectionSnapshot(
     /**
      * A member of the inspected cluster.
      *
-     * @param status {@code alive}, {@code suspect}, {@code failed}, {@code left} or {@code unknown}
+     * @param status {@code alive}, {@code suspect}, {@code failed}, {@code left} or {@code unknown}; in
+     *     Cassandra also {@code shut down}, for a node that stopped gracefully and is still a member
      * @param tags system-specific attributes, such as role, version or share of the data
      * @param rttMillis the round-trip time from the member whose value is 0, or else from this host; null if unknown
      */

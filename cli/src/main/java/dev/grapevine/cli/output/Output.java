@@ -263,7 +263,7 @@ public class Output {
             case "alive" -> green(status);
             case "suspect", "suspected" -> paint("38;5;130", status);
             case "failed" -> red(status);
-            case "left" -> faint(status);
+            case "left", "shut down" -> faint(status);
             default -> status;
         };
     }

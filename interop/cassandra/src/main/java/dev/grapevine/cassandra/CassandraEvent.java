@@ -15,8 +15,18 @@ public sealed interface CassandraEvent extends Event {
     /** The node is up. */
     record Up(Address endpoint, Evidence evidence) implements CassandraEvent {}
 
-    /** The node is down, was shut down, or has left. */
-    record Down(Address endpoint, Evidence evidence) implements CassandraEvent {}
+    /** The node is down. The event is repeated if the cause changes, as when a failed node is removed. */
+    record Down(Address endpoint, Cause cause, Evidence evidence) implements CassandraEvent {
+        /** Why a node is down. */
+        public enum Cause {
+            /** It does not gossip, and has not announced that it stops. */
+            FAILED,
+            /** It announced that it stops, and keeps its tokens. */
+            SHUT_DOWN,
+            /** It was decommissioned or removed. */
+            LEFT
+        }
+    }
 
     /** The node restarted with a higher generation. */
     record Restarted(Address endpoint, Evidence evidence) implements CassandraEvent {}

@@ -16,11 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClusterSnapshot(List<Endpoint> endpoints, List<View> views, boolean complete, long rejected) {
     /**
-     * One node's view of the others.
+     * One node's view of the others, inferred from its gossip state. Cassandra does not gossip which nodes it has marked
+     * down, so two nodes that cannot reach each other but share a third look healthy here.
      *
      * @param failure why it does not respond; null if it does
      * @param clockSkewMillis how far its clock is ahead of the local one
-     * @param down nodes whose heartbeat is so stale there that it must have marked them down
+     * @param down nodes whose heartbeat is so stale there that it has probably marked them down
      * @param missing nodes that it does not know, or knows only with an older generation
      * @param statuses its status for each node where that differs from the latest
      */

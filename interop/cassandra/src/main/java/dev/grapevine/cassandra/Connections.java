@@ -105,6 +105,12 @@ final class Connections {
         return outbound.values().stream().anyMatch(connection -> !connection.open && connection.target.to.equals(to));
     }
 
+    /** Closes the connections to {@code to}, so that the next message opens a new one. */
+    void disconnect(Address to) {
+        for (Outbound connection : List.copyOf(outbound.values()))
+            if (connection.target.to.equals(to)) close(connection.stream);
+    }
+
     /** Counts a message that the machine rejected. */
     void countRejected() {
         rejected++;
@@ -121,7 +127,7 @@ final class Connections {
         for (Long expired; (expired = handshakes.pollDue(nowNanos)) != null; ) {
             Outbound out = byStream.get(expired);
             close(expired);
-            if (out != null) listener.onFailure(out.target.to, ConnectFailure.HANDSHAKE_FAILED);
+            if (out != null) listener.onFailure(out.target.to, ConnectFailure.HANDSHAKE_TIMED_OUT);
         }
     }
 

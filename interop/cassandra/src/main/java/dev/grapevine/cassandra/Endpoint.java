@@ -2,10 +2,13 @@ package dev.grapevine.cassandra;
 
 import dev.grapevine.cassandra.wire.ApplicationState;
 import dev.grapevine.cassandra.wire.EndpointState;
+import dev.grapevine.cassandra.wire.VersionedValue;
 import dev.grapevine.core.Address;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * A node as described by the cluster's gossip. String accessors return "" for states that it has not published.
@@ -37,9 +40,34 @@ public record Endpoint(Address address, EndpointState state, Liveness liveness, 
         return status(state).equals("shutdown");
     }
 
+    /**
+     * Returns the state with the status {@code shutdown} if its heartbeat says so. A node that is told of a shutdown sets
+     * the heartbeat to the highest version ({@code Gossiper.markAsShutdown}). With messaging version 12 it numbers the
+     * new status from its own counter, which may be so low that the status never spreads.
+     */
+    static EndpointState withImpliedShutdown(EndpointState state) {
+        if (state.heartbeat() != Integer.MAX_VALUE || isDead(state)) return state;
+        SortedMap<Integer, VersionedValue> values = new TreeMap<>(state.values());
+        values.put(
+                ApplicationState.STATUS_WITH_PORT.ordinal(),
+                new VersionedValue("shutdown,true", state.statusVersion()));
+        values.computeIfPresent(
+                ApplicationState.RPC_READY.ordinal(), (key, ready) -> new VersionedValue("false", ready.version()));
+        return new EndpointState(state.generation(), state.heartbeat(), values);
+    }
+
+    static boolean hasLeft(EndpointState state) {
+        return isDead(state) && !status(state).equals("hibernate"); // a hibernating node is yet to join
+    }
+
     /** Returns whether the node has left the cluster permanently or is being removed. */
     public boolean hasLeft() {
-        return isDead(state);
+        return hasLeft(state);
+    }
+
+    /** Returns whether the node announced that it stops, as on SIGTERM, {@code nodetool drain} or {@code disablegossip}. */
+    public boolean isShutDown() {
+        return isShutdown(state);
     }
 
     /** Returns whether the node owns token ranges, even if it is down. */

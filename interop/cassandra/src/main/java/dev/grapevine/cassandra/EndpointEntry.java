@@ -11,6 +11,7 @@ final class EndpointEntry {
     EndpointState state;
     PhiAccrual detector = new PhiAccrual();
     Liveness liveness = Liveness.UNKNOWN;
+    CassandraEvent.Down.Cause downCause = CassandraEvent.Down.Cause.FAILED; // valid while it is down
     Evidence evidence;
     long lastHeartbeatNanos; // when the heartbeat last advanced
     boolean heartbeatAdvanced;

@@ -1,5 +1,6 @@
 package dev.grapevine.cassandra;
 
+import dev.grapevine.cassandra.CassandraEvent.Down.Cause;
 import dev.grapevine.cassandra.wire.ApplicationState;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
@@ -64,13 +65,24 @@ final class EndpointTable {
 
     /** Merges the newer parts of {@code states}. Returns the number rejected as implausible or over a limit. */
     int apply(Map<Address, EndpointState> states, Address from) {
+        return apply(states, from, false);
+    }
+
+    /**
+     * Merges the newer parts of {@code states}.
+     *
+     * @param isBaseline whether a higher heartbeat may be an old one that the nodes asked so far have missed, and so is
+     *     no sign of life
+     */
+    int apply(Map<Address, EndpointState> states, Address from, boolean isBaseline) {
         int rejected = 0;
         for (Map.Entry<Address, EndpointState> entry : states.entrySet()) {
             EndpointEntry endpointEntry = entries.get(entry.getKey());
             if (entry.getValue().generation() > epochMillis / 1_000 + YEAR_SECONDS
                     || totalChars + entry.getValue().length() > MAX_TOTAL_CHARS) rejected++;
-            else if (endpointEntry != null) update(endpointEntry, entry.getValue(), from);
-            else if (entries.size() < MAX_ENDPOINTS) add(entry.getKey(), entry.getValue(), from);
+            else if (endpointEntry != null) update(endpointEntry, entry.getValue(), from, isBaseline);
+            else if (entries.size() < MAX_ENDPOINTS)
+                add(entry.getKey(), Endpoint.withImpliedShutdown(entry.getValue()), from);
             else rejected++;
         }
         return rejected;
@@ -91,13 +103,16 @@ final class EndpointTable {
     }
 
     @SuppressWarnings("ReferenceEquality") // merge returns the same object if nothing is newer
-    private void update(EndpointEntry endpointEntry, EndpointState received, Address from) {
+    private void update(EndpointEntry endpointEntry, EndpointState received, Address from, boolean isBaseline) {
         EndpointState before = endpointEntry.state;
         EndpointState after = before.merge(received);
         if (after == before) return;
+        after = Endpoint.withImpliedShutdown(after);
         endpointEntry.state = after;
         totalChars += after.length() - before.length();
         boolean restarted = after.generation() > before.generation();
+        if (restarted && endpointEntry.liveness == Liveness.DOWN && endpointEntry.mayBeUp())
+            endpointEntry.liveness = Liveness.UNKNOWN; // it was the previous run that went down
         if (restarted && before.generation() != 0) {
             if (endpointEntry.liveness != Liveness.UP) endpointEntry.detector = new PhiAccrual();
             // Removing a node also bumps its generation, so that the removal wins; that is not a restart.
@@ -108,7 +123,7 @@ final class EndpointTable {
                                 from,
                                 "its generation rose from " + before.generation() + " to " + after.generation())));
         }
-        boolean heartbeatAdvanced = restarted || received.heartbeat() > before.maxVersion();
+        boolean heartbeatAdvanced = restarted || !isBaseline && received.heartbeat() > before.maxVersion();
         if (heartbeatAdvanced) {
             endpointEntry.detector.report(nowNanos);
             endpointEntry.lastHeartbeatNanos = nowNanos;
@@ -163,12 +178,14 @@ final class EndpointTable {
 
     private void applyStatus(EndpointEntry endpointEntry, Address from) {
         if (endpointEntry.mayBeUp()) return;
+        EndpointState state = endpointEntry.state;
         markDown(
                 endpointEntry,
+                Endpoint.hasLeft(state) ? Cause.LEFT : Endpoint.isShutdown(state) ? Cause.SHUT_DOWN : Cause.FAILED,
                 from,
-                endpointEntry.state.generation() == 0
+                state.generation() == 0
                         ? "it is only a saved endpoint: no node has heard from it since starting"
-                        : "its status is " + Endpoint.status(endpointEntry.state));
+                        : "its status is " + Endpoint.status(state));
     }
 
     /** Records a direct response from the node. */
@@ -186,11 +203,12 @@ final class EndpointTable {
         events.accept(new CassandraEvent.Up(endpointEntry.address, endpointEntry.evidence));
     }
 
-    private void markDown(EndpointEntry endpointEntry, Address from, String reason) {
-        if (endpointEntry.liveness == Liveness.DOWN) return;
+    private void markDown(EndpointEntry endpointEntry, Cause cause, Address from, String reason) {
+        if (endpointEntry.liveness == Liveness.DOWN && endpointEntry.downCause == cause) return;
+        endpointEntry.downCause = cause;
         endpointEntry.liveness = Liveness.DOWN;
         endpointEntry.evidence = evidence(from, reason);
-        events.accept(new CassandraEvent.Down(endpointEntry.address, endpointEntry.evidence));
+        events.accept(new CassandraEvent.Down(endpointEntry.address, cause, endpointEntry.evidence));
     }
 
     /**
@@ -207,11 +225,12 @@ final class EndpointTable {
         if (phi > phiThreshold)
             markDown(
                     endpointEntry,
+                    Cause.FAILED,
                     self,
                     String.format(
                             Locale.ROOT, "no node has had a newer heartbeat for %.1f s: phi is %.1f", seconds, phi));
         else if (unreachable && neverAdvanced && endpointEntry.liveness == Liveness.UNKNOWN)
-            markDown(endpointEntry, self, "its heartbeat is not advancing and connections to it fail");
+            markDown(endpointEntry, Cause.FAILED, self, "its heartbeat is not advancing and connections to it fail");
     }
 
     void remove(EndpointEntry endpointEntry, Evidence evidence) {

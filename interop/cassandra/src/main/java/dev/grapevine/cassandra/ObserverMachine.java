@@ -15,6 +15,7 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -133,13 +134,33 @@ public final class ObserverMachine implements Machine {
         for (Peer peer : peers.all()) {
             Peer.Request request = peer.request;
             if (request != null && nowNanos >= request.deadlineNanos() && !connections.isOpening(peer.dialed))
-                peer.onFailure(timeoutCause(peer, request), nowNanos);
+                onTimeout(peer, request);
+            peer.view.expire(nowNanos);
         }
         detectFailures();
         if (localState != null) localState.heartbeat(table);
-        Peer next = peers.next(nowNanos);
-        if (next != null) sendRequest(next);
+        if (isIsolated()) {
+            for (int i = 0; i < PeerSelector.MAX_INITIAL_CONTACTS; i++) if (!poll(peers.nextOfAll(nowNanos))) break;
+            return;
+        }
+        poll(peers.next(nowNanos));
+        poll(peers.nextDown(nowNanos));
         contactNewPeers();
+    }
+
+    private boolean poll(@Nullable Peer peer) {
+        if (peer != null) sendRequest(peer);
+        return peer != null;
+    }
+
+    /** Returns whether no node responds, in which case the observer itself may be partitioned. */
+    private boolean isIsolated() {
+        return table.all().isEmpty() || nowNanos - lastResponseNanos > RESPONSE_TIMEOUT_NANOS;
+    }
+
+    private @Nullable ConnectFailure failureOf(EndpointEntry entry) {
+        Peer peer = peers.get(entry.address);
+        return peer == null ? null : peer.failure;
     }
 
     /** Contacts nodes for the first time, several in parallel. */
@@ -151,23 +172,28 @@ public final class ObserverMachine implements Machine {
         }
     }
 
-    private static ConnectFailure timeoutCause(Peer peer, Peer.Request request) {
-        if (request.isEcho()) return ConnectFailure.NO_ECHO;
-        return peer.ackReceived ? ConnectFailure.TIMED_OUT : ConnectFailure.CLUSTER_MISMATCH;
+    private void onTimeout(Peer peer, Peer.Request request) {
+        ConnectFailure cause;
+        if (request.isEcho()) cause = peer.ackReceived ? ConnectFailure.TIMED_OUT : ConnectFailure.NO_ECHO;
+        else if (peer.ackReceived && peer.failure == null) cause = ConnectFailure.TIMED_OUT;
+        else cause = table.get(peer.identity) == null ? ConnectFailure.CLUSTER_MISMATCH : ConnectFailure.NOT_GOSSIPING;
+        // After a long outage, TCP would take minutes to retransmit on the old connection.
+        if (request.isEcho() && peer.ackReceived && !peer.reconnected) {
+            peer.reconnected = true;
+            connections.disconnect(peer.dialed);
+        }
+        peer.onFailure(cause, nowNanos);
     }
 
     private void detectFailures() {
-        // If no node responds, the observer itself may be partitioned.
-        boolean isIsolated = nowNanos - lastResponseNanos > RESPONSE_TIMEOUT_NANOS;
         if (nowNanos < noConvictionsUntilNanos) return;
         for (EndpointEntry entry : table.all()) {
-            Peer peer = peers.get(entry.address);
-            ConnectFailure failure = peer == null ? null : peer.failure;
-            if (isIsolated && failure != ConnectFailure.REFUSED) continue;
+            ConnectFailure failure = failureOf(entry);
+            if (isIsolated() && failure != ConnectFailure.REFUSED) continue;
             table.interpret(
                     entry,
                     settings.address(),
-                    failure == ConnectFailure.REFUSED || failure == ConnectFailure.UNREACHABLE);
+                    failure != null && (failure.isUnnoticed() || failure == ConnectFailure.HANDSHAKE_TIMED_OUT));
         }
     }
 
@@ -210,19 +236,31 @@ public final class ObserverMachine implements Machine {
 
     private ClusterSnapshot snapshot() {
         List<Endpoint> endpoints = new ArrayList<>();
-        boolean complete = lastResponseNanos > 0;
+        boolean complete = lastResponseNanos > 0 && !peers.isDiscovering();
         boolean isDiscovering = peers.contactedCount() < PeerSelector.MAX_INITIAL_CONTACTS;
         for (EndpointEntry entry : table.all()) {
-            endpoints.add(entry.endpoint(nowNanos));
+            boolean isGone = entry.liveness == Liveness.DOWN && failureOf(entry) == ConnectFailure.REFUSED;
+            boolean isOutdated = isIsolated() && entry.mayBeUp() && !isGone;
+            endpoints.add(
+                    isOutdated
+                            ? new Endpoint(
+                                    entry.address,
+                                    entry.state,
+                                    Liveness.UNKNOWN,
+                                    new Evidence(settings.address(), epochMillis(), "no node responds"),
+                                    entry.detector.phi(nowNanos))
+                            : entry.endpoint(nowNanos));
             if (entry.liveness == Liveness.UNKNOWN) complete = false;
         }
         List<ClusterSnapshot.View> views = new ArrayList<>();
         for (Peer entry : peers.all()) {
             EndpointEntry endpointEntry = table.get(entry.identity);
-            if (endpointEntry != null && !endpointEntry.mayBeUp()) continue;
-            if (entry.isContacted()) views.add(entry.view(table, nowNanos));
-            else if (isDiscovering) complete = false;
+            if (endpointEntry != null && Endpoint.hasLeft(endpointEntry.state)) continue;
+            if (!entry.isContacted()) complete &= !isDiscovering;
+            else if (endpointEntry == null || !Endpoint.isShutdown(endpointEntry.state))
+                views.add(entry.view.of(entry, nowNanos));
         }
+        views.sort(Comparator.comparing(ClusterSnapshot.View::node));
         return new ClusterSnapshot(List.copyOf(endpoints), List.copyOf(views), complete, connections.rejected());
     }
 
@@ -261,20 +299,17 @@ public final class ObserverMachine implements Machine {
             Peer.Request request = peer.request;
             if (request == null || !request.isEcho() || request.id() != message.id()) continue;
             peers.identify(peer, from);
-            onResponse(peer, message);
+            readClock(peer, message);
             peer.echoReceived = true;
-            table.onResponse(from);
             sendRequest(peer);
             return;
         }
         connections.countRejected();
     }
 
-    private void onResponse(Peer peer, Message message) {
-        peer.onResponse();
+    private void readClock(Peer peer, Message message) {
         int skew = message.createdMillis() - (int) epochMillis(); // compares the low 32 bits
         peer.clockSkewMillis = skew;
-        lastResponseNanos = nowNanos;
     }
 
     private void onAck(Address from, Message message) {
@@ -286,10 +321,18 @@ public final class ObserverMachine implements Machine {
         }
         int size = message.payload().remaining();
         Gossip.Ack ack = Gossip.ack(message.payload());
-        onResponse(peer, message);
-        peer.ackReceived = true;
+        readClock(peer, message);
+        if (request.isFull() && ack.states().isEmpty()) { // how a starting node responds during its shadow round
+            peer.onFailure(ConnectFailure.NOT_GOSSIPING, nowNanos);
+            return;
+        }
+        boolean isBaseline = !peer.ackReceived && peers.contactedCount() < PeerSelector.MAX_INITIAL_CONTACTS;
+        peer.onAck();
+        lastResponseNanos = nowNanos;
         EndpointState local = ack.states().remove(settings.address());
-        apply(ack.states(), from);
+        for (int rejected = table.apply(ack.states(), from, isBaseline); rejected > 0; rejected--)
+            connections.countRejected();
+        if (isBaseline) for (Peer other : peers.all()) other.view.reconsider(nowNanos);
         table.onResponse(from);
         if (localState != null) {
             int remembered = local == null ? 0 : local.generation();
@@ -301,12 +344,8 @@ public final class ObserverMachine implements Machine {
             fullBytes = size;
             nextFullSyncNanos = nowNanos + (size <= LARGE_BYTES ? FULL_SYNC_NANOS : LARGE_FULL_SYNC_NANOS);
             onFullState(peer, ack.states());
-        } else compare(peer, request.digests(), ack);
+        } else peer.view.onAck(request.digests(), ack, nowNanos);
         contactNewPeers();
-    }
-
-    private void apply(Map<Address, EndpointState> states, Address from) {
-        for (int rejected = table.apply(states, from); rejected > 0; rejected--) connections.countRejected();
     }
 
     private void respond(LocalEndpointState self, Address from, Message message) {
@@ -320,40 +359,11 @@ public final class ObserverMachine implements Machine {
                 Message.of(message.id(), created, message.expiresMillis(), reply.verb(), reply.payload()));
     }
 
-    /** Updates a peer's view from an ACK: its digests show what it lacks. */
-    private void compare(Peer peer, Map<Address, Digest> sent, Gossip.Ack ack) {
-        for (Address address : sent.keySet()) {
-            peer.behind.remove(address);
-            peer.missing.remove(address);
-            if (!ack.states().containsKey(address)) peer.statuses.remove(address);
-        }
-        for (Digest requested : ack.digests()) {
-            Digest local = sent.get(requested.endpoint());
-            if (local == null) continue;
-            if (requested.maxVersion() == 0) peer.missing.add(requested.endpoint());
-            else peer.behind.put(requested.endpoint(), local.maxVersion() - requested.maxVersion());
-        }
-    }
-
-    /** Updates a peer's view from its full state. */
     private void onFullState(Peer peer, Map<Address, EndpointState> states) {
-        peer.behind.clear();
-        peer.missing.clear();
-        peer.statuses.clear();
-        for (EndpointEntry entry : List.copyOf(table.all())) {
-            EndpointState remote = states.get(entry.address);
-            if (remote == null) {
-                peer.missing.add(entry.address);
-                onMissing(entry, peer.identity);
-                continue;
-            }
-            entry.missingAt = null;
-            if (remote.generation() < entry.state.generation()) peer.missing.add(entry.address);
-            else if (remote.maxVersion() < entry.state.maxVersion())
-                peer.behind.put(entry.address, entry.state.maxVersion() - remote.maxVersion());
-            if (!remote.status().equals(entry.state.status()))
-                peer.statuses.put(entry.address, remote.status().isEmpty() ? "none" : Endpoint.status(remote));
-        }
+        peer.view.onFullState(states, nowNanos);
+        for (EndpointEntry entry : List.copyOf(table.all()))
+            if (states.containsKey(entry.address)) entry.missingAt = null;
+            else onMissing(entry, peer.identity);
     }
 
     /** Removes an endpoint once two nodes, at least a minute apart, no longer list it. */

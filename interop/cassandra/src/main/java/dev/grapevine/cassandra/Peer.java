@@ -2,17 +2,14 @@ package dev.grapevine.cassandra;
 
 import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.core.Address;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A node that the observer polls, and the state of that exchange. */
 final class Peer {
-    private static final long MIN_BACKOFF_NANOS = 5_000_000_000L;
-    private static final long MAX_BACKOFF_NANOS = 300_000_000_000L;
-    private static final int CONVICTION_SECONDS = 19; // phi reaches 8 after 18.4 mean intervals of a second
+    private static final long MIN_BACKOFF_NANOS = 1_000_000_000L;
+    private static final long MAX_BACKOFF_NANOS = 8_000_000_000L;
+    private static final long MISCONFIGURED_BACKOFF_NANOS = 300_000_000_000L;
 
     /** An outstanding request. */
     record Request(long id, boolean isEcho, boolean isFull, Map<Address, Digest> digests, long deadlineNanos) {}
@@ -28,17 +25,17 @@ final class Peer {
 
     boolean echoReceived;
     boolean ackReceived;
+    boolean reconnected; // since the last ACK
     long clockSkewMillis; // its clock minus ours
     private long notBeforeNanos;
     private long backoffNanos = MIN_BACKOFF_NANOS;
 
-    final Map<Address, Integer> behind = new LinkedHashMap<>(); // version lag per endpoint
-    final Set<Address> missing = new LinkedHashSet<>();
-    final Map<Address, String> statuses = new LinkedHashMap<>();
+    final InferredView view;
 
-    Peer(Address dialed) {
+    Peer(Address dialed, EndpointTable table) {
         this.dialed = dialed;
         this.identity = dialed;
+        this.view = new InferredView(table);
     }
 
     boolean isReady(long nowNanos) {
@@ -52,15 +49,19 @@ final class Peer {
 
     void onFailure(ConnectFailure cause, long nowNanos) {
         request = null;
-        failure = cause;
-        if (cause.isLogged() && !ackReceived) backoffNanos = MAX_BACKOFF_NANOS;
-        notBeforeNanos = nowNanos + backoffNanos;
+        echoReceived = false; // the next echo tells a node that is gone from one that ignores gossip
+        // The handshake has worked before, so the settings are not to blame.
+        failure = cause == ConnectFailure.HANDSHAKE_FAILED && ackReceived ? ConnectFailure.TIMED_OUT : cause;
+        if (cause.isUnnoticed() || cause == ConnectFailure.NOT_GOSSIPING) backoffNanos = MIN_BACKOFF_NANOS;
+        notBeforeNanos = nowNanos + (failure.isLogged() ? MISCONFIGURED_BACKOFF_NANOS : backoffNanos);
         backoffNanos = Math.min(MAX_BACKOFF_NANOS, 2 * backoffNanos);
     }
 
-    void onResponse() {
+    void onAck() {
         request = null;
         failure = null;
+        ackReceived = true;
+        reconnected = false;
         backoffNanos = MIN_BACKOFF_NANOS;
     }
 
@@ -68,18 +69,5 @@ final class Peer {
     void resetBackoff() {
         notBeforeNanos = 0;
         backoffNanos = MIN_BACKOFF_NANOS;
-    }
-
-    ClusterSnapshot.View view(EndpointTable table, long nowNanos) {
-        Set<Address> down = new LinkedHashSet<>();
-        for (EndpointEntry endpoint : table.all()) {
-            long seconds =
-                    (nowNanos - endpoint.lastHeartbeatNanos) / 1_000_000_000 + behind.getOrDefault(endpoint.address, 0);
-            if (endpoint.mayBeUp() && seconds >= CONVICTION_SECONDS && !endpoint.address.equals(identity))
-                down.add(endpoint.address);
-        }
-        Set<Address> unknown = new LinkedHashSet<>(missing);
-        unknown.removeIf(endpoint -> table.get(endpoint) == null);
-        return new ClusterSnapshot.View(identity, failure, clockSkewMillis, down, unknown, Map.copyOf(statuses));
     }
 }

@@ -7,6 +7,8 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,7 @@ final class PeerSelector {
     private final RandomGenerator random;
     private final Map<Address, Peer> byIdentity = new LinkedHashMap<>(); // by identity
     private final List<Peer> pass = new ArrayList<>(); // the rest of the current pass, taken from the end
+    private final List<Peer> retries = new ArrayList<>(); // likewise, for the nodes that are down
 
     PeerSelector(List<Address> contacts, EndpointTable table, RandomGenerator random) {
         this.contacts = contacts;
@@ -37,7 +40,7 @@ final class PeerSelector {
     }
 
     Peer getOrAdd(Address identity) {
-        return byIdentity.computeIfAbsent(identity, Peer::new);
+        return byIdentity.computeIfAbsent(identity, address -> new Peer(address, table));
     }
 
     void remove(Address identity) {
@@ -62,7 +65,8 @@ final class PeerSelector {
         if (contactedCount() >= MAX_INITIAL_CONTACTS) return false;
         for (EndpointEntry entry : table.all()) {
             Peer peer = byIdentity.get(entry.address);
-            if (entry.mayBeUp() && (peer == null || !peer.isContacted() && peer.request == null)) return true;
+            if (!Endpoint.hasLeft(entry.state) && (peer == null || !peer.isContacted() && peer.request == null))
+                return true;
         }
         return false;
     }
@@ -71,27 +75,53 @@ final class PeerSelector {
         return byIdentity.values().stream().filter(Peer::isContacted).count();
     }
 
-    /** Returns the next node to poll: those that may be up in round-robin order, or the contacts if there are none. */
+    /** Returns the next node to poll, of those that are not known to be down. */
     @Nullable
     Peer next(long nowNanos) {
-        if (pass.isEmpty()) {
-            for (EndpointEntry candidate : table.all())
-                if (candidate.mayBeUp() && candidate.liveness != Liveness.DOWN) pass.add(getOrAdd(candidate.address));
-            if (pass.isEmpty()) for (Address candidate : contacts) pass.add(contact(candidate));
-            Collections.shuffle(pass, random);
+        return nextReady(pass, nowNanos, () -> known(entry -> entry.liveness != Liveness.DOWN));
+    }
+
+    /** Returns the next node to retry, of those that are down. It may be back without the others knowing. */
+    @Nullable
+    Peer nextDown(long nowNanos) {
+        return nextReady(retries, nowNanos, () -> known(entry -> entry.liveness == Liveness.DOWN));
+    }
+
+    /** Returns the next node to try while none responds, of all known nodes and the contacts. */
+    @Nullable
+    Peer nextOfAll(long nowNanos) {
+        return nextReady(retries, nowNanos, () -> {
+            List<Peer> all = known(entry -> true);
+            for (Address address : contacts) all.add(contact(address));
+            return all;
+        });
+    }
+
+    private List<Peer> known(Predicate<EndpointEntry> filter) {
+        List<Peer> known = new ArrayList<>();
+        for (EndpointEntry entry : table.all())
+            if (!Endpoint.hasLeft(entry.state) && filter.test(entry)) known.add(getOrAdd(entry.address));
+        return known;
+    }
+
+    /** Takes the next ready node from {@code queue}, refilling it at most once. */
+    private @Nullable Peer nextReady(List<Peer> queue, long nowNanos, Supplier<List<Peer>> refill) {
+        for (boolean refilled = false; ; refilled = true) {
+            while (!queue.isEmpty()) {
+                Peer next = queue.removeLast();
+                if (next.isReady(nowNanos) && next.equals(byIdentity.get(next.identity))) return next;
+            }
+            if (refilled) return null;
+            queue.addAll(refill.get());
+            Collections.shuffle(queue, random);
         }
-        while (!pass.isEmpty()) {
-            Peer next = pass.removeLast();
-            if (next.isReady(nowNanos)) return next;
-        }
-        return null;
     }
 
     /** Returns the next node to contact for the first time. */
     @Nullable
     Peer nextNew(long nowNanos) {
         for (EndpointEntry entry : table.all()) {
-            if (!entry.mayBeUp()) continue;
+            if (Endpoint.hasLeft(entry.state)) continue;
             Peer peer = getOrAdd(entry.address);
             if (!peer.isContacted() && peer.isReady(nowNanos)) return peer;
         }

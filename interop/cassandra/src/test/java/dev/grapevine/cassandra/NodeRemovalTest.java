@@ -2,13 +2,17 @@ package dev.grapevine.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.cassandra.CassandraEvent.Down.Cause;
 import dev.grapevine.cassandra.wire.ApplicationState;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.VersionedValue;
 import dev.grapevine.core.Address;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeRemovalTest {
     private static final Address OTHER = Address.parse("10.0.0.2", 7000);
@@ -40,6 +44,53 @@ class NodeRemovalTest {
         script.run(10, Map.of(ScriptedNode.NODE, state(1_000), OTHER, removed));
         assertThat(script.events).noneMatch(CassandraEvent.Restarted.class::isInstance);
         assertThat(script.events).last().isInstanceOf(CassandraEvent.Down.class);
+    }
+
+    /** With messaging version 12, the status that a younger node writes has a version that has long been passed. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", "NORMAL,1", "shutdown,true"})
+    void theHighestHeartbeatMeansShutDown(String status) {
+        ScriptedNode script = new ScriptedNode();
+        script.run(10, Map.of(ScriptedNode.NODE, state(1_000), OTHER, status("NORMAL,1")));
+        EndpointState stopped = new EndpointState(
+                2_000,
+                Integer.MAX_VALUE,
+                status.isEmpty() ? new TreeMap<>() : status(status).values());
+        script.run(1, Map.of(ScriptedNode.NODE, state(1_000), OTHER, stopped));
+        assertThat(script.snapshot().endpoints().getLast().isShutDown()).isTrue();
+        assertThat(causes(script)).containsExactly(Cause.SHUT_DOWN);
+
+        ScriptedNode later = new ScriptedNode();
+        later.run(1, Map.of(ScriptedNode.NODE, state(1_000), OTHER, stopped));
+        assertThat(causes(later)).containsExactly(Cause.SHUT_DOWN);
+    }
+
+    @Test
+    void aDecommissionedNodeHasLeftEvenIfItThenStops() {
+        ScriptedNode script = new ScriptedNode();
+        script.run(10, Map.of(ScriptedNode.NODE, state(1_000), OTHER, status("NORMAL,1")));
+        EndpointState left = new EndpointState(
+                2_000, Integer.MAX_VALUE, status("LEFT,1,2000000000000").values());
+        script.run(1, Map.of(ScriptedNode.NODE, state(1_000), OTHER, left));
+        assertThat(causes(script)).containsExactly(Cause.LEFT);
+    }
+
+    /** During its shadow round, a node responds with no state at all. */
+    @Test
+    void aStartingNodeIsNotTakenForOneThatKnowsNobody() {
+        ScriptedNode script = new ScriptedNode();
+        script.run(1, Map.of());
+        assertThat(script.snapshot().views())
+                .singleElement()
+                .extracting(ClusterSnapshot.View::failure)
+                .isEqualTo(ConnectFailure.NOT_GOSSIPING);
+    }
+
+    private static List<Cause> causes(ScriptedNode script) {
+        return script.events.stream()
+                .filter(CassandraEvent.Down.class::isInstance)
+                .map(event -> ((CassandraEvent.Down) event).cause())
+                .toList();
     }
 
     private static EndpointState status(String value) {

@@ -83,6 +83,23 @@ class CassandraInspectorIT {
             Result result = run("cassandra", ip, "--cluster", RealCassandra.CLUSTER, "--once", "--json");
             assertThat(result.err).isEmpty();
             assertThat(result.out).contains("\"status\" : \"alive\"", "\"release\" : \"5.0.9\"");
+            assertThat(result.code).isZero();
+            assertThat(result.out).contains("\"inferred\" : true");
+
+            long beans = node.connectionBeans("127.0.0.1");
+            result = run(
+                    "cassandra",
+                    ip,
+                    "--cluster",
+                    RealCassandra.CLUSTER,
+                    "--once",
+                    "--jmx-address",
+                    ip + "=127.0.0.1:" + node.jmxPort);
+            assertThat(result.out).startsWith("Cassandra cluster is healthy").doesNotContainIgnoringCase("inferred");
+            assertThat(node.connectionBeans("127.0.0.1"))
+                    .as("another run adds no MBeans")
+                    .isPositive()
+                    .isEqualTo(beans);
             assertThat(node.warnings()).isEmpty();
 
             result = run("cassandra", ip, "--cluster", "another", "--once");

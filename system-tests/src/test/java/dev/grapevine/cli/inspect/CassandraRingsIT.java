@@ -4,6 +4,7 @@ import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cassandra.CassandraEvent;
+import dev.grapevine.cassandra.CassandraEvent.Down.Cause;
 import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Liveness;
@@ -96,6 +97,10 @@ class CassandraRingsIT {
         return events.stream().anyMatch(item -> item.endpoint().equals(addressOf(node)) && filter.test(item));
     }
 
+    private boolean isDown(RealCassandra node, Cause cause) {
+        return hasEvent(node, event -> event instanceof CassandraEvent.Down down && down.cause() == cause);
+    }
+
     private boolean changed(RealCassandra node, String name, String after) {
         return hasEvent(
                 node,
@@ -173,12 +178,12 @@ class CassandraRingsIT {
 
             events.clear();
             third.stop();
-            await("the stopped node is down", () -> hasEvent(third, CassandraEvent.Down.class::isInstance));
+            await("the stopped node is down", () -> isDown(third, Cause.SHUT_DOWN));
             third.start();
             await("all three are up", () -> allUp(observer.snapshot(), 3));
 
             third.call(RealCassandra.DB + "StorageService", "decommission", Map.of("boolean", true));
-            await("it has left", () -> changed(third, "STATUS", "LEFT"));
+            await("it has left", () -> changed(third, "STATUS", "LEFT") && isDown(third, Cause.LEFT));
             assertThat(changed(third, "STATUS", "LEAVING")).isTrue();
             third.stop();
             assertNoTrace(address);
@@ -216,8 +221,7 @@ class CassandraRingsIT {
             await(
                     "the upgraded node is up",
                     () -> allUp(observer.snapshot(), 2) && changed(second, "RELEASE_VERSION", "5.0.9"));
-            log(CassandraInspector.toSnapshot("", observer.snapshot(), List.of())
-                    .warnings());
+            log(CassandraWarnings.of(observer.snapshot()));
             assertNoTrace(observer.address());
         }
     }

@@ -35,6 +35,9 @@ final class RealCassandra implements AutoCloseable {
     static final String CLUSTER = "gvtest";
     static final String NET = "org.apache.cassandra.net:type=";
     static final String DB = "org.apache.cassandra.db:type=";
+    static final String JMX_USER = "monitor";
+    static final String JMX_PASSWORD = "jmx-secret";
+    private static final int REMOTE_JMX_PORT = 7199;
     private static final int CQL_PORT = 9042;
     private static final int ERROR = 0;
     private static final int STARTUP = 1;
@@ -48,13 +51,19 @@ final class RealCassandra implements AutoCloseable {
         </configuration>
         """.replace("%%", "%");
 
+    static {
+        // Otherwise the first use of --jmx in this process would set a timeout that is too short for a decommission.
+        System.setProperty("sun.rmi.transport.tcp.responseTimeout", "600000");
+    }
+
     final String address;
     final int port;
     final Path log;
     private final String version;
     private final Path folder;
-    private final int jmxPort;
+    final int jmxPort;
     private final List<String> yaml;
+    private List<String> prefix = List.of();
     private Process process;
 
     /**
@@ -93,6 +102,12 @@ final class RealCassandra implements AutoCloseable {
         }
     }
 
+    /** Runs the node on another host, where JMX is on the usual port and requires a login. */
+    RealCassandra on(List<String> commandPrefix) {
+        prefix = commandPrefix;
+        return this;
+    }
+
     /** Starts the node, with another version if given, and waits until it is in the ring. */
     RealCassandra start(String... otherVersion) throws IOException, InterruptedException {
         String release = otherVersion.length == 0 ? version : otherVersion[0];
@@ -116,7 +131,6 @@ final class RealCassandra implements AutoCloseable {
                 "-Dcassandra.skip_wait_for_gossip_to_settle=0",
                 "-Dcassandra.ring_delay_ms=6000",
                 "-Dcassandra.gossip_quarantine_delay_ms=60000",
-                "-Dcassandra.jmx.local.port=" + jmxPort,
                 "-Djdk.attach.allowAttachSelf=true",
                 "-Dlogback.configurationFile=file:" + folder + "/logback.xml"));
         try (Stream<Path> all = Files.list(jars)) {
@@ -125,11 +139,34 @@ final class RealCassandra implements AutoCloseable {
                             .findFirst()
                             .orElseThrow());
         }
+        command.addAll(moduleOptions());
+        command.addAll(jmxOptions());
+        command.addAll(0, prefix);
+        Collections.addAll(command, "-cp", jars + "/*", "org.apache.cassandra.service.CassandraDaemon");
+        process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .start();
+        Process started = process;
+        Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly));
+        int count = startupCount();
+        within(Duration.ofMinutes(10)).pollInterval(Duration.ofMillis(200)).until(() -> {
+            if (!process.isAlive())
+                throw new IOException(
+                        "Cassandra exited:\n" + Files.readString(log).replaceAll("Node configuration:.*", ""));
+            return startupCount() > count;
+        });
+        return this;
+    }
+
+    private static List<String> moduleOptions() {
+        List<String> command = new ArrayList<>();
         for (String item : List.of(
                 "java.base/jdk.internal.misc",
                 "java.base/jdk.internal.ref",
                 "java.base/sun.nio.ch",
                 "java.management.rmi/com.sun.jmx.remote.internal.rmi",
+                "java.management/com.sun.jmx.remote.security",
                 "java.rmi/sun.rmi.registry",
                 "java.rmi/sun.rmi.server")) command.add("--add-exports=" + item + "=ALL-UNNAMED");
         for (String item : List.of(
@@ -144,19 +181,44 @@ final class RealCassandra implements AutoCloseable {
                 "java.math",
                 "java.net",
                 "jdk.internal.ref")) command.add("--add-opens=java.base/" + item + "=ALL-UNNAMED");
-        Collections.addAll(command, "-cp", jars + "/*", "org.apache.cassandra.service.CassandraDaemon");
-        process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                .start();
-        Process started = process;
-        Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly));
-        int count = startupCount();
-        within(Duration.ofMinutes(10)).pollInterval(Duration.ofMillis(200)).until(() -> {
-            if (!process.isAlive()) throw new IOException("Cassandra exited:\n" + Files.readString(log));
-            return startupCount() > count;
-        });
-        return this;
+        return command;
+    }
+
+    private List<String> jmxOptions() throws IOException {
+        if (prefix.isEmpty()) return List.of("-Dcassandra.jmx.local.port=" + jmxPort);
+        Path passwords = Files.writeString(folder.resolve("jmx.password"), JMX_USER + " " + JMX_PASSWORD + "\n");
+        return List.of(
+                "-Dcassandra.jmx.remote.port=" + REMOTE_JMX_PORT,
+                "-Djava.rmi.server.hostname=" + address,
+                "-Dcom.sun.management.jmxremote.rmi.port=" + REMOTE_JMX_PORT,
+                "-Dcom.sun.management.jmxremote.authenticate=true",
+                "-Dcom.sun.management.jmxremote.password.file=" + passwords);
+    }
+
+    /** Returns what {@code nodetool status} prints for a node that runs {@link #on} another host. */
+    String nodetoolStatus() throws IOException, InterruptedException {
+        Path quiet =
+                Files.writeString(folder.resolve("quiet.xml"), "<configuration><root level='OFF'/></configuration>");
+        List<String> command = new ArrayList<>(List.of(
+                java(),
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Duser.home=" + folder,
+                "-Dlogback.configurationFile=file:" + quiet));
+        command.addAll(moduleOptions());
+        Collections.addAll(command, "-cp", jars(version) + "/*", "org.apache.cassandra.tools.NodeTool");
+        Collections.addAll(command, "-h", address, "-u", JMX_USER, "-pw", JMX_PASSWORD, "status");
+        Process nodetool = new ProcessBuilder(command).redirectErrorStream(true).start();
+        return new String(nodetool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+
+    /** Returns the number of MBeans that the node keeps for connections from and to {@code host}. */
+    long connectionBeans(String host) throws IOException {
+        try (JMXConnector connector = connect()) {
+            return connector.getMBeanServerConnection().queryNames(null, null).stream()
+                    .filter(name -> name.toString().contains(host + "_"))
+                    .count();
+        }
     }
 
     private int startupCount() throws IOException {
@@ -246,8 +308,15 @@ final class RealCassandra implements AutoCloseable {
 
     @SuppressWarnings("BanJNDI") // connects to a process that this test started
     private JMXConnector connect() throws IOException {
+        String server = prefix.isEmpty() ? "127.0.0.1:" + jmxPort : address + ":" + REMOTE_JMX_PORT;
         return JMXConnectorFactory.connect(
-                new JMXServiceURL("service:jmx:rmi:///jndi/rmi://127.0.0.1:" + jmxPort + "/jmxrmi"));
+                new JMXServiceURL("service:jmx:rmi:///jndi/rmi://" + server + "/jmxrmi"),
+                Map.of(JMXConnector.CREDENTIALS, new String[] {JMX_USER, JMX_PASSWORD}));
+    }
+
+    /** Sends SIGTERM, without waiting for the node to stop. */
+    void terminate() {
+        process.destroy();
     }
 
     /** Stops the node gracefully, as a service manager would. */

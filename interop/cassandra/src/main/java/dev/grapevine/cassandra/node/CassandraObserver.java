@@ -14,18 +14,21 @@ import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  * listener receives one event at a time, on a virtual thread.
  */
 public final class CassandraObserver implements AutoCloseable {
+    private static final int FIRST_PORT = 7610;
+    private static final int LAST_PORT = 7673;
     private static final int MAX_NODES = 4_096;
     private static final Duration IDLE_TIMEOUT = Duration.ofHours(2); // nodes close idle links themselves
 
@@ -58,7 +63,7 @@ public final class CassandraObserver implements AutoCloseable {
     }
 
     /**
-     * Opens an observer on a free port of the local address that routes to the first contact.
+     * Opens an observer on the default port of the local address that routes to the first contact.
      *
      * @param cluster the cluster's {@code cluster_name}
      * @param contacts the nodes to contact first, with their storage ports
@@ -72,7 +77,7 @@ public final class CassandraObserver implements AutoCloseable {
     /**
      * Opens an observer.
      *
-     * @param listen the bind address; port 0 picks a free port
+     * @param listen the bind address; port 0 picks the first free one from 7610 to 7673
      * @param advertise the address that nodes connect to; port 0 means the bind port
      * @param tls for clusters with {@code server_encryption_options}: a certificate that the nodes trust, and a trust
      *     store for theirs; otherwise null
@@ -88,7 +93,7 @@ public final class CassandraObserver implements AutoCloseable {
             UnaryOperator<ObserverSettings> customizer,
             Consumer<? super CassandraEvent> listener)
             throws IOException {
-        Sockets sockets = Sockets.bind(listen);
+        Sockets sockets = listen.port() == 0 ? bindDefaultPort(listen, contacts) : Sockets.bind(listen);
         EventLoop loop = null;
         try {
             Address advertised =
@@ -110,6 +115,23 @@ public final class CassandraObserver implements AutoCloseable {
             sockets.close();
             throw e;
         }
+    }
+
+    /**
+     * Binds the same port in every run, if it is free. A node keeps metrics for each address and port that has ever
+     * connected, until it restarts.
+     */
+    private static Sockets bindDefaultPort(Address listen, List<Address> contacts) throws IOException {
+        Set<Integer> storagePorts = contacts.stream().map(Address::port).collect(Collectors.toSet());
+        String problem = "";
+        for (int port = FIRST_PORT; port <= LAST_PORT; port++) {
+            try {
+                if (!storagePorts.contains(port)) return Sockets.bind(listen.withPort(port));
+            } catch (BindException e) {
+                if (problem.isEmpty()) problem = String.valueOf(e.getMessage());
+            }
+        }
+        throw new BindException(problem + "; the ports up to " + LAST_PORT + " fail too");
     }
 
     /** Returns the local address that routes to {@code node}, with port 0. Sends nothing. */

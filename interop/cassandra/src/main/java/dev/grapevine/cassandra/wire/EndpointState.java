@@ -30,6 +30,13 @@ public record EndpointState(int generation, int heartbeat, SortedMap<Integer, Ve
         return status.isEmpty() ? value(ApplicationState.STATUS) : status;
     }
 
+    /** Returns the version of {@link #status}, or 0 if there is none. */
+    public int statusVersion() {
+        VersionedValue status = values.getOrDefault(
+                ApplicationState.STATUS_WITH_PORT.ordinal(), values.get(ApplicationState.STATUS.ordinal()));
+        return status == null ? 0 : status.version();
+    }
+
     /** Returns the highest version among the heartbeat and all values. */
     public int maxVersion() {
         int max = heartbeat;

@@ -1,0 +1,121 @@
+package dev.grapevine.cli.inspect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cassandra.ClusterSnapshot;
+import dev.grapevine.cassandra.ConnectFailure;
+import dev.grapevine.cassandra.Endpoint;
+import dev.grapevine.cassandra.Evidence;
+import dev.grapevine.cassandra.Liveness;
+import dev.grapevine.cassandra.wire.ApplicationState;
+import dev.grapevine.cassandra.wire.EndpointState;
+import dev.grapevine.cassandra.wire.VersionedValue;
+import dev.grapevine.cli.inspect.CassandraJmx.Report;
+import dev.grapevine.cli.inspect.ClusterHealth.Status;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
+import dev.grapevine.core.Address;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class CassandraRingTest {
+    private static final Address A = Address.loopback(1);
+    private static final Address B = Address.loopback(2);
+    private static final Address C = Address.loopback(3);
+    private static final Report ALL_UP = new Report(Set.of(A, B, C), Set.of(), "");
+
+    private final Map<Address, Endpoint> endpoints = new TreeMap<>();
+    private final Map<Address, ClusterSnapshot.View> views = new TreeMap<>();
+
+    CassandraRingTest() {
+        for (Address node : List.of(A, B, C)) set(node, "NORMAL", Liveness.UP, null);
+    }
+
+    private void set(
+            Address node, String status, Liveness liveness, @Nullable ConnectFailure failure, Address... down) {
+        String token = "\0\0\0\10" + "\0".repeat(7) + (char) node.port() + "\0\0\0\0";
+        EndpointState state = new EndpointState(
+                1,
+                9,
+                new TreeMap<>(Map.of(
+                        ApplicationState.STATUS_WITH_PORT.ordinal(), new VersionedValue(status, 1),
+                        ApplicationState.TOKENS.ordinal(), new VersionedValue(token, 2))));
+        Endpoint endpoint = new Endpoint(node, state, liveness, new Evidence(node, 0, ""), 0);
+        endpoints.put(node, endpoint);
+        views.put(node, new ClusterSnapshot.View(node, failure, 0, Set.of(down), Set.of(), Map.of()));
+        if (endpoint.hasLeft() || endpoint.isShutDown()) views.remove(node);
+    }
+
+    private InspectionSnapshot snapshot(Map<Address, Report> reports) {
+        ClusterSnapshot cluster =
+                new ClusterSnapshot(List.copyOf(endpoints.values()), List.copyOf(views.values()), true, 0);
+        return new CassandraRing(cluster, reports).toSnapshot(A, List.of());
+    }
+
+    private ClusterHealth health() {
+        return snapshot(Map.of()).health();
+    }
+
+    @Test
+    void withoutJmxEveryViewIsInferred() {
+        assertThat(health().status()).isEqualTo(Status.HEALTHY);
+        assertThat(health().summary()).contains("inferred");
+        assertThat(snapshot(Map.of()).views()).isNotEmpty().allMatch(MemberView::inferred);
+    }
+
+    @Test
+    void aReportOverridesTheGuess() {
+        InspectionSnapshot snapshot =
+                snapshot(Map.of(A, ALL_UP, B, new Report(Set.of(A, B), Set.of(C), ""), C, ALL_UP));
+        assertThat(snapshot.health()).isEqualTo(ClusterHealth.degraded(B + " does not see " + C + ", which is up"));
+        assertThat(snapshot.views()).noneMatch(MemberView::inferred);
+    }
+
+    @Test
+    void aNodeWhoseReportIsMissingIsNotHealthy() {
+        InspectionSnapshot snapshot = snapshot(Map.of(A, ALL_UP, B, Report.failed("refused"), C, ALL_UP));
+        assertThat(snapshot.health().status()).isEqualTo(Status.UNKNOWN);
+        assertThat(snapshot.warnings()).containsExactly("Cannot read the view of " + B + " over JMX: refused.");
+        assertThat(snapshot.views()).contains(MemberView.inferred(B.toString(), Map.of()));
+    }
+
+    @Test
+    void theMinorityOfASplitHasNoQuorum() {
+        set(A, "NORMAL", Liveness.UP, null, B, C);
+        assertThat(health().status()).isEqualTo(Status.DOWN);
+        assertThat(health().summary()).endsWith("cannot reach QUORUM (inferred)");
+    }
+
+    @Test
+    void aMinorityDownIsDegradedAndAMajorityIsDown() {
+        set(A, "shutdown,true", Liveness.DOWN, null);
+        assertThat(health()).isEqualTo(ClusterHealth.degraded("1 of 3 nodes is down (" + A + " shut down)"));
+        set(B, "NORMAL", Liveness.DOWN, ConnectFailure.REFUSED);
+        assertThat(health().status()).isEqualTo(Status.DOWN);
+        assertThat(snapshot(Map.of()).members())
+                .extracting(MemberInfo::status)
+                .containsExactly("shut down", "failed", "alive");
+        assertThat(snapshot(Map.of()).source()).isEqualTo(C.toString());
+    }
+
+    @Test
+    void aNodeThatHasLeftIsNoFailure() {
+        set(C, "LEFT,1,1", Liveness.DOWN, null);
+        assertThat(health().status()).isEqualTo(Status.HEALTHY);
+        assertThat(snapshot(Map.of()).members().getLast().status()).isEqualTo("left");
+    }
+
+    @Test
+    void silenceIsNeitherHealthNorFailure() {
+        set(C, "NORMAL", Liveness.UP, ConnectFailure.UNREACHABLE);
+        assertThat(health()).isEqualTo(ClusterHealth.unknown("no response from " + C));
+        for (Address node : List.of(A, B, C)) set(node, "NORMAL", Liveness.UNKNOWN, ConnectFailure.UNREACHABLE);
+        assertThat(health().status()).isEqualTo(Status.UNKNOWN);
+        for (Address node : List.of(A, B, C)) set(node, "NORMAL", Liveness.UNKNOWN, ConnectFailure.REFUSED);
+        assertThat(health().status()).isEqualTo(Status.DOWN);
+    }
+}
