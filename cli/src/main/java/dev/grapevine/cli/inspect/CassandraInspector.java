@@ -64,6 +64,7 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
         if (cluster.endpoints().isEmpty()) throw new IOException(contact + " does not respond");
         firstSnapshotMillis = Math.min(firstSnapshotMillis, System.currentTimeMillis());
         Map<Address, CassandraJmx.Report> reports = jmx == null ? Map.of() : jmx.read(cluster.endpoints());
+        if (jmx != null) cluster = observer.snapshot(); // a node that hangs has made the other one seconds old
         synchronized (events) {
             return new CassandraRing(cluster, reports).toSnapshot(contact, List.copyOf(events));
         }

@@ -16,7 +16,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 
 /** Asks all Cassandra nodes in parallel which nodes they consider up, as {@code nodetool status} asks one. */
 final class CassandraJmx implements AutoCloseable {
@@ -34,7 +33,8 @@ final class CassandraJmx implements AutoCloseable {
         }
     }
 
-    private final Function<Address, InetSocketAddress> addresses;
+    private final int port;
+    private final Map<Address, InetSocketAddress> addresses;
     private final CassandraJmxClient.Access access;
     // Platform threads: RMI blocks while it holds monitors.
     private final ExecutorService threads = Executors.newFixedThreadPool(
@@ -42,8 +42,9 @@ final class CassandraJmx implements AutoCloseable {
     private final Map<Address, CassandraJmxClient> clients = new ConcurrentHashMap<>();
     private final Map<Address, Future<Report>> requests = new HashMap<>();
 
-    /** Creates a reader; {@code addresses} gives the JMX address of a node. */
-    CassandraJmx(Function<Address, InetSocketAddress> addresses, CassandraJmxClient.Access access) {
+    /** Creates a reader; {@code addresses} has the nodes whose JMX server is not on {@code port} of their own address. */
+    CassandraJmx(int port, Map<Address, InetSocketAddress> addresses, CassandraJmxClient.Access access) {
+        this.port = port;
         this.addresses = addresses;
         this.access = access;
     }
@@ -59,12 +60,18 @@ final class CassandraJmx implements AutoCloseable {
             if (endpoint.liveness() == Liveness.DOWN) continue;
             reports.put(node, Report.failed("no response within " + TIMEOUT_SECONDS + " s"));
             if (requests.containsKey(node)) continue; // a node that hangs delays one poll, and holds one thread
-            CassandraJmxClient client =
-                    clients.computeIfAbsent(node, key -> new CassandraJmxClient(addresses.apply(node), access));
+            CassandraJmxClient client = clients.computeIfAbsent(
+                    node,
+                    key -> new CassandraJmxClient(
+                            addresses.getOrDefault(node, InetSocketAddress.createUnresolved(node.host(), port)),
+                            access));
             started.put(node, threads.submit(() -> client.read(endpoint.hostId())));
         }
         requests.putAll(started);
         for (Address node : clients.keySet()) if (!reports.containsKey(node)) disconnect(node);
+        for (Address node : addresses.keySet())
+            if (endpoints.stream().noneMatch(endpoint -> endpoint.address().equals(node)))
+                reports.put(node, Report.failed("--jmx-address names it, but it is not in this cluster"));
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         for (Map.Entry<Address, Future<Report>> request : started.entrySet()) {
             try {

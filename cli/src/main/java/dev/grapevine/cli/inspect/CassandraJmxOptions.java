@@ -59,8 +59,6 @@ final class CassandraJmxOptions {
             InetSocketAddress node = output.address(parts[0], storagePort);
             byNode.put(Address.of(node.getAddress().getAddress(), node.getPort()), output.address(parts[1], jmxPort));
         }
-        return new CassandraJmx(
-                node -> byNode.getOrDefault(node, InetSocketAddress.createUnresolved(node.host(), jmxPort)),
-                new CassandraJmxClient.Access(user, password, tls));
+        return new CassandraJmx(jmxPort, byNode, new CassandraJmxClient.Access(user, password, tls));
     }
 }

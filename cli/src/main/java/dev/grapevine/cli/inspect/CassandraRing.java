@@ -150,8 +150,9 @@ final class CassandraRing {
                 && !reports.get(node.address()).error().isEmpty());
         if (!unread.isEmpty()) return ClusterHealth.unknown("all nodes gossip, but JMX fails for " + names(unread));
         if (nodes.size() == 1) return ClusterHealth.healthy("its only node is up");
+        boolean allReported = nodes.stream().allMatch(node -> reports.containsKey(node.address()));
         return ClusterHealth.healthy("all " + nodes.size() + " nodes are up"
-                + (reports.isEmpty()
+                + (!allReported
                         ? "; that they see each other is only inferred (--jmx asks them)"
                         : " and see each other"));
     }

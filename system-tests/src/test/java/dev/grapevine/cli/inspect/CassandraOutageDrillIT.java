@@ -46,9 +46,9 @@ class CassandraOutageDrillIT {
 
     @Test
     void printsWhatNodetoolConfirms() throws Exception {
+        String seeds = name(1) + "," + network.address(2); // only a seed starts while all other nodes are down
         for (int host = 1; host <= 3; host++) {
-            nodes.add(new RealCassandra(
-                            "5.0.9", folder.resolve("node" + host), network.address(host), 7000, network.address(1))
+            nodes.add(new RealCassandra("5.0.9", folder.resolve("node" + host), network.address(host), 7000, seeds)
                     .on(network.on(host)));
             node(host).start();
         }

@@ -152,8 +152,7 @@ final class RealCassandra implements AutoCloseable {
         int count = startupCount();
         within(Duration.ofMinutes(10)).pollInterval(Duration.ofMillis(200)).until(() -> {
             if (!process.isAlive())
-                throw new IOException(
-                        "Cassandra exited:\n" + Files.readString(log).replaceAll("Node configuration:.*", ""));
+                throw new IOException("Cassandra exited: " + lines("ERROR ") + "\n" + Files.readString(log));
             return startupCount() > count;
         });
         return this;
