@@ -19,7 +19,7 @@ final class RedisDiagnosis {
     private final RedisTopology cluster;
     private final List<String> outages = new ArrayList<>();
     private final List<String> faults = new ArrayList<>();
-    private final List<String> doubts = new ArrayList<>();
+    private final List<String> unknowns = new ArrayList<>();
     private final Set<String> warnings = new LinkedHashSet<>();
 
     /**
@@ -44,8 +44,8 @@ final class RedisDiagnosis {
 
     ClusterHealth health() {
         if (!outages.isEmpty()) return ClusterHealth.down(String.join("; ", outages));
-        // A fault says that the cluster serves, which is not known while there is doubt.
-        if (!doubts.isEmpty()) return ClusterHealth.unknown(doubts.getFirst());
+        // A fault says that the cluster serves, which is not known while a server cannot be read.
+        if (!unknowns.isEmpty()) return ClusterHealth.unknown(unknowns.getFirst());
         if (!faults.isEmpty()) return ClusterHealth.degraded(faults.getFirst());
         int servers = cluster.servers().size();
         return ClusterHealth.healthy("all " + Slots.COUNT + " slots are served, and "
@@ -75,8 +75,8 @@ final class RedisDiagnosis {
         for (RedisNodeLine node : responding) {
             RedisReply reply = cluster.replyOf(node);
             if (!reply.denied().isEmpty())
-                doubts.add(node.name() + " refuses INFO or CLUSTER INFO (" + reply.denied() + ")");
-            else if (reply.field("cluster_state").isEmpty()) doubts.add(node.name() + " reports no cluster_state");
+                unknowns.add(node.name() + " refuses INFO or CLUSTER INFO (" + reply.denied() + ")");
+            else if (reply.field("cluster_state").isEmpty()) unknowns.add(node.name() + " reports no cluster_state");
         }
     }
 
@@ -120,7 +120,7 @@ final class RedisDiagnosis {
         else if (!lost.isEmpty()) faults.add("it serves without " + lost.size() + " of " + servers.size() + " servers");
         for (RedisNodeLine node : servers)
             if (!cluster.responds(node) && !lost.contains(node))
-                doubts.add(node.name() + " does not respond to the inspector (" + cluster.errorOf(node)
+                unknowns.add(node.name() + " does not respond to the inspector (" + cluster.errorOf(node)
                         + "), but no server suspects it");
         for (RedisNodeLine node : cluster.nodes())
             if (node.isObserver() && cluster.statusOf(node).equals("failed"))

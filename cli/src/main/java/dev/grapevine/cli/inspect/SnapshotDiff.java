@@ -50,19 +50,17 @@ final class SnapshotDiff implements InspectOptions.SnapshotSource {
                 addEvent(
                         old == null ? "joined" : kind(old.status(), member.status()),
                         member,
-                        member.status().equals("unknown")
-                                ? "its status is unknown"
-                                : current.source() + " lists it as " + member.status(),
+                        (old == null ? "" : "was " + old.status() + ", ") + "now " + member.status(),
                         current.reportsOn(member.name()));
             if (old != null && !old.tags().equals(member.tags()))
                 addEvent(
                         "updated",
                         member,
-                        current.source() + " lists different tags",
+                        "its tags have changed",
                         tagChanges(old.tags(), member.tags()));
         }
         for (MemberInfo removed : remaining.values())
-            addEvent("reaped", removed, current.source() + " no longer lists it", List.of());
+            addEvent("reaped", removed, "no member lists it any more", List.of());
     }
 
     /** Returns the agent's name for this status transition. */

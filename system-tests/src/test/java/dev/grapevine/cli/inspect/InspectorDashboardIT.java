@@ -73,7 +73,7 @@ class InspectorDashboardIT {
             browser.awaitText("#summary", "1 alive");
             browser.awaitText("#events", victim + " failed");
             browser.page().locator("#members a").first().click();
-            browser.awaitText("#why", "lists it as failed");
+            browser.awaitText("#why", "now failed");
 
             String hostile = "</script><b>?%/x";
             List<MemberInfo> many = new ArrayList<>(List.of(member(hostile, "failed", "web")));
