@@ -1,11 +1,16 @@
 package dev.grapevine.cli.inspect;
 
+import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
+import dev.grapevine.cli.inspect.BitcoinNodes.Discovery;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -15,13 +20,15 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "bitcoin",
         description = {
-            "Observe a Bitcoin network: its nodes, and how transactions and blocks propagate among them.",
-            "Stays connected to the given node and up to seven others, and relays nothing."
+            "Observe a Bitcoin network: whether its nodes agree on a tip, and how transactions and blocks propagate.",
+            "Stays connected to the named nodes, the private ones that they advertise and eight public ones. Relays nothing."
         },
         mixinStandardHelpOptions = true,
         footer = {
             "  # Announcements as they arrive, until Ctrl-C",
             "  grapevine inspect bitcoin 10.0.0.5",
+            "  # As a check of your own nodes: exits with 1 unless all respond and agree on a recent tip",
+            "  grapevine inspect bitcoin 10.0.0.5 10.0.0.6 10.0.0.7 --no-discovery --once",
             "  # Crawl the network, five nodes per second",
             "  grapevine inspect bitcoin 10.0.0.5 --map",
             "  # In a browser",
@@ -31,10 +38,11 @@ import picocli.CommandLine.Parameters;
         })
 public final class InspectBitcoinCommand implements Callable<Integer> {
     @Parameters(
-            arity = "0..1",
+            arity = "0..*",
             paramLabel = "HOST[:PORT]",
-            description = "Any node; the port defaults to that of the network.")
-    private String node = "";
+            description =
+                    "One or more nodes; the port defaults to that of the network. Nodes seldom advertise private addresses, so name those.")
+    private List<String> nodes = new ArrayList<>();
 
     @Option(
             names = "--network",
@@ -45,6 +53,15 @@ public final class InspectBitcoinCommand implements Callable<Integer> {
     @Option(names = "--map", description = "Crawl the network, visiting each node once.")
     private boolean map;
 
+    @Option(names = "--no-discovery", description = "Connect only to the named nodes.")
+    private boolean noDiscovery;
+
+    @Option(
+            names = "--tx",
+            paramLabel = "TXID",
+            description = "Show which nodes have this unconfirmed transaction, and when they announced it.")
+    private @Nullable String txid;
+
     @Mixin
     private InspectOptions options = new InspectOptions();
 
@@ -53,9 +70,19 @@ public final class InspectBitcoinCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        InetSocketAddress address = options.contactAddress(output, node, network.port());
-        Address seed = Address.of(address.getAddress().getAddress(), address.getPort());
-        try (BitcoinInspector inspector = new BitcoinInspector(seed, network, map)) {
+        if (map && noDiscovery) throw output.usageError("--map cannot be combined with --no-discovery");
+        if (txid != null && !txid.matches("\\p{XDigit}{64}"))
+            throw output.usageError("--tx needs a txid of 64 hexadecimal digits, not '" + txid + "'");
+        List<InetSocketAddress> contacts = new ArrayList<>();
+        contacts.add(options.contactAddress(output, nodes.isEmpty() ? "" : nodes.getFirst(), network.port()));
+        nodes.stream().skip(1).forEach(node -> contacts.add(output.address(node, network.port())));
+        List<Address> named = contacts.stream()
+                .map(contact -> Address.of(contact.getAddress().getAddress(), contact.getPort()))
+                .distinct()
+                .toList();
+        Discovery discovery = map ? Discovery.CRAWL : noDiscovery ? Discovery.NONE : Discovery.SAMPLE;
+        try (BitcoinInspector inspector =
+                new BitcoinInspector(named, network, discovery, txid == null ? null : Hash.of(txid))) {
             return options.run(output, inspector);
         }
     }

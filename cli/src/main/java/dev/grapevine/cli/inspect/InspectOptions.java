@@ -3,6 +3,7 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.PollOptions;
 import java.io.IOException;
 import java.net.BindException;
@@ -47,6 +48,11 @@ final class InspectOptions {
         default void await(Duration interval) throws InterruptedException {
             Thread.sleep(interval);
         }
+
+        /** Renders one of this source's snapshots for the terminal. */
+        default Page render(InspectionSnapshot snapshot) {
+            return SnapshotRenderer.render(snapshot);
+        }
     }
 
     /** Returns the node to contact first: the positional argument, or {@code --addr}. */
@@ -70,7 +76,9 @@ final class InspectOptions {
             if (server != null && output.isJson()) output.printError(hint);
             polling.repeat(output, () -> showIfChanged(output, source, hint), source::await);
         }
-        return previous != null && previous.health().status() == ClusterHealth.Status.HEALTHY ? ExitCode.OK : ExitCode.FAILED;
+        return previous != null && previous.health().status() == ClusterHealth.Status.HEALTHY
+                ? ExitCode.OK
+                : ExitCode.FAILED;
     }
 
     private ApiServer listen(Output output) throws IOException {
@@ -95,7 +103,7 @@ final class InspectOptions {
         api.update(snapshot);
         if (snapshot.equals(previous)) return;
         if (!polling.isOnce()) output.clear();
-        output.print(snapshot, SnapshotRenderer.render(snapshot).plain("\n" + hint));
+        output.print(snapshot, source.render(snapshot).plain("\n" + hint));
         if (output.hasReport()) output.writeReport(InspectorApi.report(snapshot));
         previous = snapshot;
     }

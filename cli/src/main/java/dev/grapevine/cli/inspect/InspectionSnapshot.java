@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param views the members' views; identical views are merged, and unreachable members have an error
  * @param warnings problems that need an operator's attention
  * @param events the most recent events, oldest first
+ * @param notes measurements and summaries that need no action
  */
 record InspectionSnapshot(
         String system,
@@ -27,11 +28,23 @@ record InspectionSnapshot(
         List<MemberInfo> members,
         List<MemberView> views,
         List<String> warnings,
-        List<ClusterEvent> events) {
+        List<ClusterEvent> events,
+        List<String> notes) {
     private static final int MAX_NAMES = 5; // members listed by name in one line of evidence
 
     InspectionSnapshot {
         views = MemberView.merged(views);
+    }
+
+    InspectionSnapshot(
+            String system,
+            String source,
+            ClusterHealth health,
+            List<MemberInfo> members,
+            List<MemberView> views,
+            List<String> warnings,
+            List<ClusterEvent> events) {
+        this(system, source, health, members, views, warnings, events, List.of());
     }
 
     /**

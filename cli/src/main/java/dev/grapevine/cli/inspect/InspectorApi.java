@@ -113,7 +113,9 @@ final class InspectorApi {
     private static ServerStatus status(InspectionSnapshot snapshot) {
         ServerStatus.Health health = new ServerStatus.Health(
                 snapshot.health().status().toString(), snapshot.health().describe(snapshot.system()));
-        return new ServerStatus(snapshot.system(), snapshot.source(), health, snapshot.warnings(), true, null, null);
+        List<String> lines = new ArrayList<>(snapshot.warnings());
+        lines.addAll(snapshot.notes());
+        return new ServerStatus(snapshot.system(), snapshot.source(), health, lines, true, null, null);
     }
 
     private static MemberEvidence evidence(InspectionSnapshot snapshot, MemberInfo member) {

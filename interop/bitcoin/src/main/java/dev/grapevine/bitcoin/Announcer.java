@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * and one shared timer with a mean of 5 seconds for inbound peers. Timers only run while something is queued, which is
  * equivalent because the delays are exponential.
  *
- * <p>Peers ban a node that relays an invalid signature, and without a {@link Validator} this node cannot detect one. A
- * peer's transaction is therefore first offered to a single canary peer, and to the rest once the canary has stayed
+ * <p>Peers ban a node that relays an invalid signature, and without a {@link Validator} this node cannot detect one. On
+ * regtest, where it relays all the same, a peer's transaction is therefore first offered to a single canary peer, and to the rest once the canary has stayed
  * connected for a second after fetching it.
  */
 final class Announcer {
@@ -44,22 +44,37 @@ final class Announcer {
         else context.peers.ready().forEach(peer -> offer(peer, entry));
     }
 
-    /** Picks the canary, preferring outbound peers because an attacker cannot arrange to be one. */
+    /**
+     * Picks the canary among the peers most likely to fetch the transaction, since one that only listens would hold it
+     * up. Of those it prefers outbound peers, because an attacker cannot arrange to be one.
+     */
     private @Nullable Peer pickCanary(Mempool.Entry entry) {
+        List<Peer> nodes = context.peers
+                .ready()
+                .filter(peer -> peer.hasService(Peer.NETWORK | Peer.LIMITED | Peer.WITNESS) && !peer.ignoredOffer)
+                .filter(peer -> mayAnnounceTo(peer, entry))
+                .toList();
+        int best = nodes.stream().mapToInt(Announcer::evidenceOfMempool).max().orElse(0);
         List<Peer> eligible =
-                context.peers.ready().filter(peer -> mayAnnounceTo(peer, entry)).toList();
+                nodes.stream().filter(peer -> evidenceOfMempool(peer) == best).toList();
         List<Peer> outbound =
                 eligible.stream().filter(peer -> !peer.isInbound()).toList();
         List<Peer> candidates = outbound.isEmpty() ? eligible : outbound;
         return candidates.isEmpty() ? null : candidates.get(context.random.nextInt(candidates.size()));
     }
 
+    private static int evidenceOfMempool(Peer peer) {
+        if (peer.fetchedTransaction) return 2;
+        return peer.feeFilter > 0 || peer.supportsCompact ? 1 : 0;
+    }
+
+    /** An unknown fee counts as the minimum, so a peer that has raised its filter (BIP 133) gets no such transaction. */
     private static boolean mayAnnounceTo(Peer peer, Mempool.Entry entry) {
         Transaction transaction = entry.transaction;
         return peer != entry.source
                 && peer.version != null
                 && peer.version.relay()
-                && (entry.fee < 0 || entry.feeRate() >= peer.feeFilter)
+                && (entry.fee < 0 ? TransactionHandler.MIN_FEE_RATE : entry.feeRate()) >= peer.feeFilter
                 && !peer.knownInventory.contains(transaction.witnessId())
                 && !peer.knownInventory.contains(transaction.id());
     }
@@ -122,16 +137,23 @@ final class Announcer {
     /** Records that a peer has a transaction, because it fetched or announced it. */
     void onPeerHas(Peer peer, Mempool.Entry entry, boolean announced) {
         entry.isRelayed = true;
+        if (!announced) {
+            peer.fetchedTransaction = true;
+            peer.ignoredOffer = false;
+        }
         if (entry.canary == null) return;
-        if (announced && peer != entry.source && !peer.isInbound())
-            releaseToAll(entry); // an attacker cannot arrange to be an outbound peer
+        if (announced && peer != entry.source && (!peer.isInbound() || peer == entry.canary))
+            releaseToAll(entry); // accepted by a peer that we chose
         else if (!announced && entry.canary == peer)
             context.timers.set(new Timer.Release(entry.transaction.id()), context.now() + GRACE_NANOS);
     }
 
+    /** Handles the end of the wait for a canary. One that never fetched the transaction is not waited for again. */
     void releaseToAll(Hash transaction) {
         Mempool.Entry entry = context.mempool.find(transaction);
-        if (entry != null) releaseToAll(entry);
+        if (entry == null) return;
+        if (entry.canary != null && !entry.isRelayed) entry.canary.ignoredOffer = true;
+        releaseToAll(entry);
     }
 
     private void releaseToAll(Mempool.Entry entry) {

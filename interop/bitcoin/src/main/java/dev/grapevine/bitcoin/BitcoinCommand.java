@@ -23,6 +23,9 @@ public sealed interface BitcoinCommand extends Command {
     /** Returns {@link BitcoinStatus}. */
     record Status() implements BitcoinCommand {}
 
+    /** Returns a {@link NetworkReport}, or fails unless the node is set to {@link BitcoinSettings#listenOnly}. */
+    record Report() implements BitcoinCommand {}
+
     /** Returns a list of the most recent {@link Propagation}s, newest first. */
     record Newest(int limit) implements BitcoinCommand {}
 

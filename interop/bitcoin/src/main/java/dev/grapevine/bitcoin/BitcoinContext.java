@@ -35,6 +35,7 @@ final class BitcoinContext {
     final RequestHandler server;
     final AddressManager addressManager;
     final AddressRelay addressRelay;
+    final PeerObserver observer;
 
     BitcoinContext(BitcoinSettings settings, RandomGenerator random) {
         this.settings = settings;
@@ -53,6 +54,7 @@ final class BitcoinContext {
         this.server = new RequestHandler(this);
         this.addressManager = new AddressManager(this);
         this.addressRelay = new AddressRelay(this);
+        this.observer = new PeerObserver(this);
     }
 
     void begin(long nowNanos, Effects effects) {

@@ -149,15 +149,22 @@ public final class BitcoinMachine implements Machine {
             case Message.GetData(List<InventoryVector> items) -> context.server.onGetData(peer, items);
             case Message.NotFound(List<InventoryVector> items) -> {
                 for (InventoryVector item : items) {
-                    if (item.isTransaction()) context.transactions.requests.onNotFound(peer, item.hash());
+                    if (context.settings.listenOnly) context.observer.onNotFound(peer, item.hash());
+                    else if (item.isTransaction()) context.transactions.requests.onNotFound(peer, item.hash());
                     else context.sync.onNotFound(peer, item.hash());
                 }
             }
             case Message.GetHeaders request -> context.server.onGetHeaders(peer, request);
             case Message.GetBlocks request -> context.server.onGetBlocks(peer, request);
-            case Message.Headers(var headers) -> context.sync.onHeaders(peer, headers);
+            case Message.Headers(var headers) -> {
+                if (context.settings.listenOnly) context.observer.onHeaders(peer, headers);
+                else context.sync.onHeaders(peer, headers);
+            }
             case Message.BlockData(var block) -> context.sync.onBlock(peer, block);
-            case Message.TransactionData(var transaction) -> context.transactions.onDelivered(peer, transaction);
+            case Message.TransactionData(var transaction) -> {
+                if (!context.observer.onTransaction(peer, transaction))
+                    context.transactions.onDelivered(peer, transaction);
+            }
             case Message.FeeFilter(long satoshi) -> {
                 if (satoshi >= 0 && satoshi <= dev.grapevine.bitcoin.wire.Transaction.MAX_MONEY)
                     peer.feeFilter = satoshi;
@@ -185,7 +192,7 @@ public final class BitcoinMachine implements Machine {
                 lastBlock = item.hash();
             } else if (item.type() == InventoryVector.TX && !peer.wantsWitnessIds
                     || item.type() == InventoryVector.WTX) {
-                context.propagation.onAnnounced(item.hash(), false, peer, Propagation.Form.INV);
+                context.propagation.onAnnounced(item, peer);
                 context.transactions.onAnnounced(peer, item);
             }
         }
@@ -210,6 +217,12 @@ public final class BitcoinMachine implements Machine {
             }
             case BitcoinCommand.SendBlock(var block) -> complete(id, context.sync.submit(block));
             case BitcoinCommand.Status() -> complete(id, StatusReports.of(context));
+            case BitcoinCommand.Report() -> {
+                if (context.settings.listenOnly) complete(id, context.observer.report());
+                else
+                    context.add(new Effect.Reject(
+                            id, "only a node that is set to listenOnly asks its peers for their tips"));
+            }
             case BitcoinCommand.Newest(int limit) -> complete(id, context.propagation.newest(limit));
             case BitcoinCommand.Trace(Hash hash) -> {
                 Propagation propagation = context.propagation.find(hash);

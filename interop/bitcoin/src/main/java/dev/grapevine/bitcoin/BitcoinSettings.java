@@ -1,5 +1,6 @@
 package dev.grapevine.bitcoin;
 
+import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.core.Address;
 import java.util.List;
@@ -21,6 +22,9 @@ public final class BitcoinSettings {
 
     @Nullable
     Validator validator;
+
+    @Nullable
+    Hash wantedTransaction;
 
     private BitcoinSettings(Network network, Address address) {
         this.network = network;
@@ -74,15 +78,31 @@ public final class BitcoinSettings {
         return this;
     }
 
-    /** Sets the validator for scripts and signatures. */
+    /**
+     * Sets the validator for scripts and signatures. Without one, the node relays transactions only on {@link
+     * Network#REGTEST}: on a public network anyone could make it relay invalid ones, for which its peers would ban it.
+     */
     public BitcoinSettings validator(Validator validator) {
         this.validator = validator;
         return this;
     }
 
-    /** Makes the node record announcements only, without requesting, storing or relaying anything. */
+    /**
+     * Makes the node an observer, which relays nothing and downloads no blocks. It records announcements, by txid, and
+     * asks each peer for its tip every five seconds; see {@link BitcoinCommand.Report}.
+     */
     public BitcoinSettings listenOnly() {
         this.listenOnly = true;
         return this;
+    }
+
+    /** Makes the node an observer, as {@link #listenOnly} does, that also asks each peer for this transaction. */
+    public BitcoinSettings lookFor(Hash txid) {
+        this.wantedTransaction = txid;
+        return listenOnly();
+    }
+
+    boolean relaysTransactions() {
+        return !listenOnly && (validator != null || network == Network.REGTEST);
     }
 }

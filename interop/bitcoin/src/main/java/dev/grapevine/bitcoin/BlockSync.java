@@ -36,6 +36,7 @@ final class BlockSync {
     private final Chain chain;
     private final long timeoutNanos;
     private final Map<Entry, Long> requestedAt = new HashMap<>(); // last request time per block; never iterated
+    private @Nullable Peer syncPeer; // the peer whose last batch of headers was full and new
 
     BlockSync(BitcoinContext context) {
         this.context = context;
@@ -45,12 +46,34 @@ final class BlockSync {
 
     /** Returns whether the node is in initial block download, during which it ignores transactions. */
     boolean isInitialDownload() {
-        boolean isOld = context.settings.network != Network.REGTEST
-                && chain.tip().header.time() < context.epochSeconds() - MAX_TIP_AGE_SECONDS;
         int minHeight = chain.tip().height + MAX_ANNOUNCED;
-        return isOld
+        return isOld(chain.tip())
                 || chain.bestHeader().height > minHeight
                         && context.peers.ready().anyMatch(peer -> peer.best != null && peer.best.height > minHeight);
+    }
+
+    private boolean isOld(Entry entry) {
+        return context.settings.network != Network.REGTEST
+                && entry.header.time() < context.epochSeconds() - MAX_TIP_AGE_SECONDS;
+    }
+
+    /**
+     * Returns whether the headers are still short of the tip, so that blocks fetched now would only be pruned. Claims
+     * of peers count only while the best header is old: a liar must not stop a node that has caught up.
+     */
+    private boolean awaitsHeaders(Peer from) {
+        if (from.hasMoreHeaders()) return true;
+        Entry best = chain.bestHeader();
+        return isOld(best)
+                && (syncPeer != null || context.peers.ready().anyMatch(peer -> peer.startHeight() > best.height));
+    }
+
+    /** Asks the other peers what they have beyond the headers of the sync peer, which has finished or left. */
+    private void endHeaderSync() {
+        syncPeer = null;
+        for (Peer other : List.copyOf(context.peers.all()))
+            if (other.hasMoreHeaders() || other.best != null && !other.has(chain, chain.bestHeader()))
+                requestHeaders(other);
     }
 
     void onOpen(Peer peer) {
@@ -78,7 +101,10 @@ final class BlockSync {
     /** Handles a block announced by {@code inv}. */
     void onAnnounced(Peer peer, Hash hash) {
         context.propagation.onAnnounced(hash, true, peer, Form.INV);
-        if (context.settings.listenOnly) return;
+        if (context.settings.listenOnly) {
+            context.observer.onBlockAnnounced(peer);
+            return;
+        }
         Entry entry = chain.find(hash);
         if (entry == null) {
             peer.lastUnknownBlock = hash;
@@ -105,10 +131,16 @@ final class BlockSync {
     void onHeaders(Peer peer, List<Header> headers) {
         boolean isResponse = peer.getHeadersNanos >= 0 && context.now() - peer.getHeadersNanos < RESPONSE_WINDOW_NANOS;
         peer.getHeadersNanos = -1;
-        if (headers.isEmpty()) return;
-        if (!isResponse)
+        if (headers.isEmpty()) {
+            if (peer == syncPeer) {
+                peer.endOfFullBatch = null;
+                endHeaderSync();
+                fetchFromAll();
+            }
+            return;
+        }
+        if (!isResponse && headers.size() <= MAX_ANNOUNCED)
             for (Header header : headers) context.propagation.onAnnounced(header.hash(), true, peer, Form.HEADERS);
-        if (context.settings.listenOnly) return;
         for (int i = 0; i < headers.size(); i++) {
             Header header = headers.get(i);
             if (!header.hasProofOfWork()) {
@@ -127,15 +159,19 @@ final class BlockSync {
         }
         if (chain.isTooFarBehind(headers)) return;
         Entry before = chain.bestHeader();
+        Entry peerBefore = peer.best;
         for (Header header : headers) if (add(peer, header) == null) break;
         if (peer.closed) return;
         boolean isNew = chain.bestHeader() != before;
-        if (headers.size() == MAX_HEADERS && isNew) {
+        boolean isFull = headers.size() == MAX_HEADERS;
+        peer.endOfFullBatch = isFull ? peer.best : null;
+        if (isFull && isNew) {
+            syncPeer = peer;
             requestHeaders(peer);
-        } else if (isNew && headers.size() > MAX_ANNOUNCED) {
-            // Header sync is complete; now find out what the other peers have.
-            for (Peer other : List.copyOf(context.peers.all()))
-                if (other.best != null && !other.has(chain, chain.bestHeader())) requestHeaders(other);
+        } else if (isFull && syncPeer == null && peer.best != peerBefore) {
+            requestHeaders(peer); // a late response, after another peer has completed the sync
+        } else if (!isFull && (peer == syncPeer || isNew && headers.size() > MAX_ANNOUNCED)) {
+            endHeaderSync();
         }
         requestMissingHeaders(peer);
         fetchFromAll();
@@ -161,6 +197,7 @@ final class BlockSync {
     private void fetch(Peer peer) {
         if (peer.closed || peer.best == null || !peer.best.isBetterThan(chain.tip())) return;
         if (peer.blocksInFlight.size() > MAX_IN_FLIGHT / 2) return; // batch the requests
+        if (awaitsHeaders(peer)) return;
         int height = Math.min(chain.tip().height, peer.best.height);
         while (chain.ancestor(peer.best, height) != chain.at(height)) height--;
         height = Math.max(height + 1, chain.firstWanted());
@@ -169,6 +206,8 @@ final class BlockSync {
         for (; height <= last && peer.blocksInFlight.size() < MAX_IN_FLIGHT; height++) {
             Entry entry = chain.ancestor(peer.best, height);
             if (entry.invalid) return;
+            // It would send the block without witnesses, which looks like an attack.
+            if (height >= context.settings.network.segwitHeight() && !peer.hasService(Peer.WITNESS)) break;
             Long before = requestedAt.get(entry);
             if (entry.block != null || peer.blocksInFlight.containsKey(entry)) continue;
             if (before != null && context.now() - before < RETRY_NANOS) continue;
@@ -226,7 +265,7 @@ final class BlockSync {
     }
 
     void onDisconnect(Peer peer) {
-        if (peer.blocksInFlight.isEmpty()) return;
+        if (peer == syncPeer) endHeaderSync();
         for (Entry inFlight : peer.blocksInFlight.keySet()) requestedAt.remove(inFlight);
         fetchFromAll();
     }
@@ -262,7 +301,7 @@ final class BlockSync {
             fetch(peer);
             return;
         }
-        Block.ValidationError error = block.validate();
+        Block.ValidationError error = block.validate(context.settings.network, entry.height);
         if (error != null) {
             requestedAt.remove(entry);
             if (reconstructed) {
@@ -288,7 +327,7 @@ final class BlockSync {
         Chain.AddResult added = chain.add(block.header(), context.epochSeconds());
         if (added.error() != null) return added.error();
         if (added.entry() == null) return "its time is more than two hours ahead";
-        Block.ValidationError error = block.validate();
+        Block.ValidationError error = block.validate(context.settings.network, added.entry().height);
         if (error != null) return error.reason();
         if (added.entry().block == null) store(added.entry(), block);
         return null;

@@ -39,13 +39,17 @@ final class CompactBlocks {
     void onOpen(Peer peer) {
         if (peer.protocol() < Handshake.COMPACT) return;
         highBandwidthPeers.removeIf(other -> other.closed);
-        boolean highBandwidth = !peer.isInbound() && highBandwidthPeers.size() < MAX_HIGH_BANDWIDTH_PEERS;
+        // Without a mempool there is nothing to reconstruct a block from.
+        boolean highBandwidth = context.settings.relaysTransactions()
+                && !peer.isInbound()
+                && highBandwidthPeers.size() < MAX_HIGH_BANDWIDTH_PEERS;
         if (highBandwidth) highBandwidthPeers.add(peer);
         context.send(peer, new Message.SendCompact(highBandwidth, 2));
     }
 
     /** Switches the peer that delivered a new tip first to high-bandwidth mode. */
     void onNewTip(Peer peer) {
+        if (!context.settings.relaysTransactions()) return;
         if (peer.closed || !peer.supportsCompact || context.chain.bestHeader() != context.chain.tip()) return;
         highBandwidthPeers.removeIf(other -> other.closed);
         if (highBandwidthPeers.remove(peer)) {

@@ -50,7 +50,7 @@ final class Handshake {
                         peer.nonce,
                         AGENT,
                         context.chain.tip().height,
-                        true));
+                        context.settings.listenOnly || context.settings.relaysTransactions()));
     }
 
     void onVersion(Peer peer, Message.Version version) {
@@ -74,7 +74,8 @@ final class Handshake {
         }
         if (peer.isInbound()) sendVersion(peer);
         if (peer.protocol() >= PROTOCOL) {
-            context.send(peer, Signal.WTXIDRELAY);
+            // An observer never sees the transactions, so it needs all peers to use the name that people know.
+            if (!context.settings.listenOnly) context.send(peer, Signal.WTXIDRELAY);
             context.send(peer, Signal.SENDADDRV2);
         }
         context.send(peer, Signal.VERACK);
@@ -87,7 +88,8 @@ final class Handshake {
                 peer.verackReceived = true;
                 completeIfReady(peer);
             }
-            case WTXIDRELAY -> peer.wantsWitnessIds |= !peer.ready && peer.protocol() >= PROTOCOL;
+            case WTXIDRELAY ->
+                peer.wantsWitnessIds |= !peer.ready && peer.protocol() >= PROTOCOL && !context.settings.listenOnly;
             case SENDADDRV2 -> peer.wantsAddrV2 |= !peer.ready;
             case SENDHEADERS -> peer.wantsHeaders = true;
             case GETADDR -> context.addressRelay.onGetAddr(peer);
@@ -110,7 +112,7 @@ final class Handshake {
 
     /** Sends {@code feefilter}. During initial block download the filter is high enough to exclude everything. */
     private void sendFeeFilter(Peer peer) {
-        if (context.settings.listenOnly || peer.protocol() < FEEFILTER) return;
+        if (!context.settings.relaysTransactions() || peer.protocol() < FEEFILTER) return;
         long satoshi = context.sync.isInitialDownload() ? Transaction.MAX_MONEY : TransactionHandler.MIN_FEE_RATE;
         if (satoshi == peer.sentFeeFilter) return;
         peer.sentFeeFilter = satoshi;

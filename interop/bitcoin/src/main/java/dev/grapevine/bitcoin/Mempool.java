@@ -151,14 +151,20 @@ final class Mempool {
 
     /** Removes a transaction and all its descendants. */
     void removeWithDescendants(Entry entry) {
-        List<Entry> removed = new ArrayList<>(List.of(entry));
-        for (int i = 0; i < removed.size(); i++) {
-            Transaction parent = removed.get(i).transaction;
-            remove(removed.get(i));
+        withDescendants(Set.of(entry)).forEach(this::remove);
+    }
+
+    /** Returns the entries and all their descendants. */
+    Set<Entry> withDescendants(Set<Entry> entries) {
+        Set<Entry> all = new LinkedHashSet<>(entries);
+        List<Entry> next = new ArrayList<>(entries);
+        while (!next.isEmpty()) {
+            Transaction parent = next.removeLast().transaction;
             for (int output = 0; output < parent.outputs().size(); output++) {
                 Entry child = spenders.get(new Outpoint(parent.id(), output));
-                if (child != null) removed.add(child);
+                if (child != null && all.add(child)) next.add(child);
             }
         }
+        return all;
     }
 }

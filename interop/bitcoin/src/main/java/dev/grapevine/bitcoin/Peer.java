@@ -66,6 +66,8 @@ final class Peer {
     final List<InventoryVector> toRequest = new ArrayList<>(); // for the next getdata
     long announcedUpTo; // mempool sequence number at the last announcement
     int transactionsInFlight; // transactions in flight
+    boolean fetchedTransaction; // at least one
+    boolean ignoredOffer; // as a canary, and has fetched nothing since
     final Map<String, Long> rejectedBy = new LinkedHashMap<>(); // hosts that rejected its transactions, and when
 
     // Blocks
@@ -74,6 +76,9 @@ final class Peer {
 
     @Nullable
     Entry bestSent; // the best block we announced to it
+
+    @Nullable
+    Entry endOfFullBatch; // while this is its best, it has more headers than it has sent
 
     final Map<Entry, Long> blocksInFlight = new LinkedHashMap<>(); // with request times
     long getHeadersNanos = -1; // -1 once answered
@@ -127,6 +132,15 @@ final class Peer {
     /** Returns the negotiated protocol version; 0 before the peer's version message. */
     int protocol() {
         return version == null ? 0 : Math.min(version.version(), Handshake.PROTOCOL);
+    }
+
+    /** Returns the height of its best block at the time of the handshake. */
+    int startHeight() {
+        return version == null ? 0 : version.height();
+    }
+
+    boolean hasMoreHeaders() {
+        return best != null && best == endOfFullBatch;
     }
 
     boolean hasService(long services) {

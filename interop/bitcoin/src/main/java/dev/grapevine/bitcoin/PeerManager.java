@@ -69,6 +69,8 @@ final class PeerManager {
     /** Removes a manual peer and disconnects it. */
     void removeManual(Address address) {
         manualPeers.remove(address);
+        backoffs.remove(address);
+        notBefore.remove(address);
         for (long stream : List.copyOf(dialing.keySet()))
             if (dialing.remove(stream, address)) context.add(new Effect.CloseStream(stream));
         Peer peer = find(address);
@@ -184,16 +186,19 @@ final class PeerManager {
 
     /** Sends a ping unless one is outstanding, and disconnects the peer if that one has timed out. */
     void ping(Peer peer) {
-        if (peer.pingNanos >= 0 && context.now() - peer.pingNanos >= PING_TIMEOUT_NANOS) {
-            close(peer, "no pong for " + PING_TIMEOUT_NANOS / BitcoinContext.SECOND / 60 + " minutes");
+        boolean observes = context.settings.listenOnly;
+        long timeoutNanos = observes ? PeerObserver.TIMEOUT_NANOS : PING_TIMEOUT_NANOS;
+        if (peer.pingNanos >= 0 && context.now() - peer.pingNanos >= timeoutNanos) {
+            close(peer, "no pong for " + timeoutNanos / BitcoinContext.SECOND + " s");
             return;
         }
         if (peer.pingNanos < 0) {
             peer.pingNonce = context.random.nextLong();
             peer.pingNanos = context.now();
             context.send(peer, new Message.Ping(peer.pingNonce));
+            if (observes) context.observer.poll(peer);
         }
-        context.timers.set(new Timer.Ping(peer), context.now() + PING_NANOS);
+        context.timers.set(new Timer.Ping(peer), context.now() + (observes ? PeerObserver.POLL_NANOS : PING_NANOS));
     }
 
     void onPong(Peer peer, long nonce) {
@@ -255,6 +260,7 @@ final class PeerManager {
         context.announcer.onDisconnect(peer);
         context.transactions.onDisconnect(peer);
         context.sync.onDisconnect(peer);
+        context.observer.onDisconnect(peer);
         peer.clear(context);
         if (context.now() - peer.openedNanos >= MAX_BACKOFF_NANOS) backoffs.remove(peer.address);
         if (!peer.isInbound()) retryLater(peer.address);
@@ -262,7 +268,8 @@ final class PeerManager {
 
     private void retryLater(Address address) {
         if (manualPeers.contains(address)) {
-            long backoff = Math.min(MAX_BACKOFF_NANOS, 2 * backoffs.getOrDefault(address, MIN_BACKOFF_NANOS / 2));
+            long maxNanos = context.settings.listenOnly ? PeerObserver.POLL_NANOS : MAX_BACKOFF_NANOS;
+            long backoff = Math.min(maxNanos, 2 * backoffs.getOrDefault(address, MIN_BACKOFF_NANOS / 2));
             backoffs.put(address, backoff);
             notBefore.put(address, context.now() + backoff);
         }

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * How a transaction or block reached this node and was relayed further.
  *
+ * @param isWitnessId whether {@code id} is a wtxid (BIP 339), which differs from the txid of a segwit transaction
  * @param firstMillis the time of the first announcement, in milliseconds since the epoch
  * @param announcements the announcements in order, which form its propagation curve
  * @param requestedNanos when we requested it, relative to the first announcement; -1 if we did not
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record Propagation(
         Hash id,
         boolean isBlock,
+        boolean isWitnessId,
         int sizeBytes,
         long firstMillis,
         List<Observation> announcements,

@@ -47,7 +47,7 @@ final class TransactionHandler {
         peer.knownInventory.add(item.hash());
         Mempool.Entry entry = context.mempool.find(item.hash());
         if (entry != null) context.announcer.onPeerHas(peer, entry, true);
-        if (!context.settings.listenOnly && !context.sync.isInitialDownload() && !isKnown(item.hash()))
+        if (context.settings.relaysTransactions() && !context.sync.isInitialDownload() && !isKnown(item.hash()))
             requests.add(peer, item);
     }
 
@@ -56,7 +56,9 @@ final class TransactionHandler {
         peer.knownInventory.add(transaction.id());
         peer.knownInventory.add(transaction.witnessId());
         requests.onDelivered(peer, transaction);
-        if (context.settings.listenOnly || context.sync.isInitialDownload() || isKnown(transaction.witnessId())) return;
+        if (!context.settings.relaysTransactions()
+                || context.sync.isInitialDownload()
+                || isKnown(transaction.witnessId())) return;
         String error = transaction.isCoinbase() ? "coinbase outside a block" : transaction.validate();
         if (error == null) {
             offer(transaction, peer);
@@ -71,17 +73,24 @@ final class TransactionHandler {
      */
     @Nullable
     String offer(Transaction transaction, @Nullable Peer source) {
+        if (!context.settings.relaysTransactions())
+            return context.settings.listenOnly
+                    ? "this node only listens"
+                    : "this node relays no transactions on a public network without a validator";
         if (context.mempool.find(transaction.id()) != null) {
             rejected.add(transaction.witnessId());
             return "already in the mempool with a different witness";
         }
         if (transaction.virtualBytes() > MAX_VIRTUAL_BYTES)
             return reject(transaction, source, "it has " + transaction.virtualBytes() + " virtual bytes");
+        Validator validator = context.settings.validator;
         List<@Nullable Output> spent = new ArrayList<>();
         Set<Hash> missing = new java.util.LinkedHashSet<>();
         for (Outpoint input : transaction.inputs()) {
             Output output = context.utxos.find(input);
             if (output == null) output = context.mempool.output(input);
+            if (output == null && validator != null && !context.utxos.isAvailable())
+                output = validator.findOutput(input);
             if (output == null) missing.add(input.transaction());
             spent.add(output);
         }
@@ -94,7 +103,6 @@ final class TransactionHandler {
         long fee = missing.isEmpty() ? fee(transaction, spent) : -1;
         String reason = checkPolicy(transaction, fee, missing.isEmpty());
         if (reason != null) return reject(transaction, source, reason);
-        Validator validator = context.settings.validator;
         String error = validator == null ? null : validator.validate(transaction, spent);
         if (error != null) {
             if (source != null) context.peers.misbehaving(source, 100, transaction + ": " + error);
@@ -130,18 +138,7 @@ final class TransactionHandler {
         if (context.mempool.depth(transaction) >= MAX_DEPTH) return "too many unconfirmed ancestors";
         if (feeIsKnown && fee * 1_000 / bytes < MIN_FEE_RATE)
             return "its fee is " + fee + " satoshi for " + bytes + " bytes";
-        long replacedFees = 0;
-        Set<Mempool.Entry> conflicts = context.mempool.conflicts(transaction);
-        if (!conflicts.isEmpty() && context.mempool.descendsFrom(transaction, conflicts))
-            return "it spends a transaction that it would replace";
-        for (Mempool.Entry conflict : conflicts) {
-            replacedFees += Math.max(0, conflict.fee);
-            if (!feeIsKnown
-                    || fee * 1_000 / bytes <= conflict.feeRate()
-                    || fee < replacedFees + bytes * MIN_FEE_RATE / 1_000)
-                return "its fee is too low to replace " + conflict.transaction.id();
-        }
-        return null;
+        return ReplacementPolicy.check(context.mempool, transaction, fee);
     }
 
     /** Remembers the transaction as rejected, so that it is not requested again. Returns {@code reason}. */

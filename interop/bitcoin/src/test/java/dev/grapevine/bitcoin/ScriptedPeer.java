@@ -22,12 +22,26 @@ final class ScriptedPeer implements Machine {
 
     final List<Message> received = new ArrayList<>();
     boolean isOpen;
+    int startHeight; // sent in its version message
     private final Address to;
-    private final Envelope envelope = new Envelope(Network.REGTEST);
+    private final Network network;
+    private final long services;
+    private final Envelope envelope;
     private boolean started;
 
     ScriptedPeer(Address to) {
+        this(to, Network.REGTEST, Peer.NETWORK | Peer.WITNESS);
+    }
+
+    ScriptedPeer(Address to, Network network, long services) {
         this.to = to;
+        this.network = network;
+        this.services = services;
+        this.envelope = new Envelope(network);
+    }
+
+    Send encode(Message message) {
+        return new Send(Envelope.encode(network, message));
     }
 
     static Send send(Message message) {
@@ -55,13 +69,14 @@ final class ScriptedPeer implements Machine {
                 PeerAddress unspecified = PeerAddress.of(0, 0, new Address(0, 0, 0, true));
                 write(
                         effects,
-                        send(new Message.Version(70_016, 9, 0, unspecified, unspecified, 7, "/talker/", 0, true)));
-                write(effects, send(Signal.VERACK));
+                        encode(new Message.Version(
+                                70_016, services, 0, unspecified, unspecified, 7, "/talker/", startHeight, true)));
+                write(effects, encode(Signal.VERACK));
             }
             case Input.StreamBytes(long stream, ByteBuffer bytes) -> {
                 for (Message next; (next = envelope.next(bytes)) != null; ) {
                     received.add(next);
-                    if (next instanceof Message.Ping(long nonce)) write(effects, send(new Message.Pong(nonce)));
+                    if (next instanceof Message.Ping(long nonce)) write(effects, encode(new Message.Pong(nonce)));
                 }
             }
             case Input.StreamEnded ended -> isOpen = false;

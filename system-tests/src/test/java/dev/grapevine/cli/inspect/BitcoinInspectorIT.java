@@ -4,17 +4,15 @@ import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.bitcoin.BitcoinCommand;
-import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.node.BitcoinNode;
 import dev.grapevine.bitcoin.wire.Block;
 import dev.grapevine.bitcoin.wire.Header;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
+import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,11 +34,15 @@ class BitcoinInspectorIT {
         }
     }
 
+    private static BitcoinInspector inspect(Address address) throws IOException {
+        return new BitcoinInspector(List.of(address), Network.REGTEST, BitcoinNodes.Discovery.NONE, null);
+    }
+
     @Test
     void showsNodesAndWhoAnnouncesABlock() throws Exception {
         Address closedAddress;
         try (BitcoinNode node = BitcoinNode.start(Network.REGTEST, Address.loopback(0), settings -> settings);
-                BitcoinInspector inspector = new BitcoinInspector(node.address(), Network.REGTEST, false)) {
+                BitcoinInspector inspector = inspect(node.address())) {
             closedAddress = node.address();
             InspectionSnapshot quiet = inspector.snapshot();
             assertThat(quiet.members()).singleElement().satisfies(item -> {
@@ -48,6 +50,7 @@ class BitcoinInspectorIT {
                 assertThat(item.tags()).containsEntry("agent", "/Grapevine:0.1.0/");
             });
             assertThat(quiet.events()).isEmpty();
+            assertThat(quiet.health()).isEqualTo(ClusterHealth.healthy("the only node observed is at block 0"));
             Block block = block();
             node.command(new BitcoinCommand.SendBlock(block)).join();
             InspectionSnapshot view = within(Duration.ofSeconds(50))
@@ -57,17 +60,8 @@ class BitcoinInspectorIT {
                 assertThat(item.subject()).isEqualTo(block.header().hash().toString());
                 assertThat(item.evidence()).singleElement().asString().contains(node.address() + " announced it");
             });
-            ClusterEvent first = view.events().getFirst();
-            long later = Instant.parse(first.time()).toEpochMilli() + 1;
-            List<Propagation.Observation> announcements =
-                    List.of(new Propagation.Observation(node.address(), Propagation.Form.INV, 0));
-            Propagation again =
-                    new Propagation(block.header().hash(), true, 0, later, announcements, 0, null, List.of(), "");
-            assertThat(inspector.toEvent(again, 1).time())
-                    .as("after the node has read its clock again")
-                    .isEqualTo(first.time());
         }
-        try (BitcoinInspector inspector = new BitcoinInspector(closedAddress, Network.REGTEST, false)) {
+        try (BitcoinInspector inspector = inspect(closedAddress)) {
             assertThatThrownBy(inspector::snapshot)
                     .hasMessageContaining(closedAddress + " does not respond: connection refused");
         }

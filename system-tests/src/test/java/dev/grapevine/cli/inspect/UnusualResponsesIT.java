@@ -87,7 +87,7 @@ class UnusualResponsesIT {
         "2001:db8::1, true"
     })
     void privateBitcoinAddressesAreRecognized(String ip, boolean isPublic) {
-        assertThat(BitcoinInspector.isPublic(Objects.requireNonNull(Address.parse(ip, 8333))))
+        assertThat(BitcoinAddressFilter.isPublic(Objects.requireNonNull(Address.parse(ip, 8333))))
                 .isEqualTo(isPublic);
     }
 

@@ -5,6 +5,7 @@ import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinMachine;
 import dev.grapevine.bitcoin.BitcoinSettings;
 import dev.grapevine.bitcoin.BitcoinStatus;
+import dev.grapevine.bitcoin.NetworkReport;
 import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
@@ -98,6 +99,11 @@ public final class BitcoinNode implements AutoCloseable {
     /** Returns the state of the chain, the mempool and the peers. */
     public CompletableFuture<BitcoinStatus> status() {
         return host.command(new BitcoinCommand.Status(), BitcoinStatus.class::cast);
+    }
+
+    /** Returns what a node that is set to {@link BitcoinSettings#listenOnly} has observed; fails for other nodes. */
+    public CompletableFuture<NetworkReport> report() {
+        return host.command(new BitcoinCommand.Report(), NetworkReport.class::cast);
     }
 
     /** Returns the propagation of the most recent transactions and blocks, newest first. */

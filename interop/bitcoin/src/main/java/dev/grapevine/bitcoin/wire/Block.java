@@ -43,8 +43,11 @@ public record Block(Header header, List<Transaction> transactions) {
                 .toBytes();
     }
 
-    /** Runs the context-free checks, excluding scripts and amounts. Returns null if they pass. */
-    public @Nullable ValidationError validate() {
+    /**
+     * Checks the rules that apply at {@code height} and need no other block, excluding scripts and amounts. Returns
+     * null if they pass.
+     */
+    public @Nullable ValidationError validate(Network network, int height) {
         if (transactions.isEmpty() || !transactions.getFirst().isCoinbase())
             return new ValidationError("it does not begin with a coinbase", false);
         List<Hash> ids = new ArrayList<>(transactions.size());
@@ -53,7 +56,7 @@ public record Block(Header header, List<Transaction> transactions) {
         if (root == null) return new ValidationError("some transactions are repeated", false);
         if (!root.equals(header.merkleRoot()))
             return new ValidationError("its merkle root is not that of its transactions", false);
-        ValidationError witnesses = validateWitnesses();
+        ValidationError witnesses = validateWitnesses(height >= network.segwitHeight());
         if (witnesses != null) return witnesses;
         // An inner merkle node can be mistaken for a 64-byte transaction, but never for the coinbase found above.
         long weight = 4L * Header.SIZE_BYTES;
@@ -71,14 +74,15 @@ public record Block(Header header, List<Transaction> transactions) {
 
     /**
      * Checks the BIP 141 commitment: the last matching coinbase output hashes the witness root and the reserved value.
+     * Before activation such an output means nothing, and miners did include it.
      */
-    private @Nullable ValidationError validateWitnesses() {
+    private @Nullable ValidationError validateWitnesses(boolean segwitIsActive) {
         Transaction coinbase = transactions.getFirst();
         byte[] script = null;
         for (Transaction.Output output : coinbase.outputs())
             if (output.script().length >= 38 && Arrays.equals(output.script(), 0, 6, COMMITMENT, 0, 6))
                 script = output.script();
-        if (script == null) {
+        if (script == null || !segwitIsActive) {
             boolean hasWitnesses = transactions.stream()
                     .anyMatch(transaction -> !transaction.id().equals(transaction.witnessId()));
             return hasWitnesses ? new ValidationError("it has witnesses and no commitment to them", false) : null;

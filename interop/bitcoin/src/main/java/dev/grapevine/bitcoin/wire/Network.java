@@ -33,6 +33,16 @@ public enum Network {
         return port;
     }
 
+    /** Returns the height from which the segwit rules (BIP 141) apply, as in Bitcoin Core's chain parameters. */
+    public int segwitHeight() {
+        return switch (this) {
+            case MAIN -> 481_824;
+            case TESTNET3 -> 834_624;
+            case TESTNET4, SIGNET -> 1;
+            case REGTEST -> 0;
+        };
+    }
+
     /** Returns the genesis header, whose target is the network's proof-of-work limit. */
     public Header genesis() {
         return genesis;

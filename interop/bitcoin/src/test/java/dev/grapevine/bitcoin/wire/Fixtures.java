@@ -98,6 +98,12 @@ public final class Fixtures {
         return blocks;
     }
 
+    /** Returns the real header of block 1 of the main network. */
+    public static Header firstMainHeader() {
+        Hash root = Hash.of("0e3e2357e806b6cdb1f70b54c3a3a17b6714ee1f0e68bebb44a74b1efd512098");
+        return Header.of(1, Network.MAIN.genesis().hash(), root, 1_231_469_665, 0x1D00_FFFF, (int) 2_573_394_689L);
+    }
+
     /** Returns a nonexistent outpoint. */
     public static Outpoint missingOutpoint() {
         return new Outpoint(new Hash(1, 2, 3, 4), 0);

@@ -142,14 +142,15 @@ class VectorsTest {
     void aBlockIsComparedWithItsRootAndItsCommitment() {
         Block block = read("block-full-from-bcoin", Message.BlockData.class).block();
         assertThat(block.header().hash()).hasToString(TIP);
-        assertThat(block.validate()).isNull();
+        assertThat(block.validate(Network.REGTEST, 1)).isNull();
         assertThat(block.bytes(false)).isEqualTo(Arrays.copyOfRange(bytes("block-stripped-from-bcoin"), 24, 24 + 586));
         List<Transaction> doubled = new ArrayList<>(block.transactions());
         doubled.add(doubled.getLast());
-        assertThat(new Block(block.header(), doubled).validate()).matches(error -> !error.permanent()); // the same root
+        assertThat(new Block(block.header(), doubled).validate(Network.REGTEST, 1))
+                .matches(error -> !error.permanent()); // the same root
         Block stripped =
                 read("block-stripped-from-bcoin", Message.BlockData.class).block();
-        assertThat(stripped.validate()).matches(error -> !error.permanent());
+        assertThat(stripped.validate(Network.REGTEST, 1)).matches(error -> !error.permanent());
         assertThat(read("block-badpow-to-bcoin", Message.BlockData.class)
                         .block()
                         .header()
@@ -157,7 +158,22 @@ class VectorsTest {
                 .isFalse();
         Block genesis = Block.of(bytes("genesis-regtest.payload"));
         assertThat(genesis.header()).isEqualTo(Network.REGTEST.genesis());
-        assertThat(genesis.validate()).isNull();
+        assertThat(genesis.validate(Network.REGTEST, 1)).isNull();
+    }
+
+    /** Nine blocks before segwit, its miner already included a commitment, but could not include a witness. */
+    @Test
+    void aWitnessCommitmentMeansNothingBeforeActivation() {
+        Transaction coinbase = Transaction.of(bytes("coinbase-481815.payload"));
+        Block early = new Block(Header.of(4, Hash.ZERO, coinbase.id(), 0, 0, 0), List.of(coinbase));
+        assertThat(early.validate(Network.MAIN, 481_815)).isNull();
+        assertThat(early.validate(Network.MAIN, 481_823)).isNull();
+        assertThat(early.validate(Network.MAIN, 481_824)).isNotNull();
+        assertThat(early.validate(Network.TESTNET3, 834_623)).isNull();
+        assertThat(early.validate(Network.TESTNET3, 834_624)).isNotNull();
+        Block withWitnesses =
+                read("block-full-from-bcoin", Message.BlockData.class).block();
+        assertThat(withWitnesses.validate(Network.MAIN, 481_823)).matches(error -> !error.permanent());
     }
 
     @ParameterizedTest
