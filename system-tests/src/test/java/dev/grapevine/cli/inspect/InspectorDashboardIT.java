@@ -88,7 +88,7 @@ class InspectorDashboardIT {
             browser.page().navigate(report.toUri().toString());
             browser.awaitText("#summary", "1 failed, 999 alive");
             browser.awaitText("#views-hint", "Inferred, not reported: the view of 1 of 2");
-            browser.awaitText("#views", "m2 (inferred)");
+            browser.awaitText("table:has(#views) thead", "m2 (inferred)");
             assertThat(browser.page().locator("#map .dot").count()).isEqualTo(999);
             browser.page().locator("#members-rest button").first().click();
             browser.awaitText("#members", "m999");
