@@ -30,8 +30,8 @@ final class GossipSection {
     void send(Link link, GossipType type) {
         ClusterNode node = link.node;
         List<Extension> extensions = new ArrayList<>();
-        // Redis 7.0 logs a warning for every unknown extension.
-        if (node != null && node.announcesShard) extensions.add(Extension.shard(context.cluster.self.shard));
+        // Redis 7.0 logs every unknown extension, and Valkey every shard id from a replica of no master.
+        if (node != null && node.announcesShard && !context.settings.isObserver()) extensions.add(Extension.shard(context.cluster.self.shard));
         if (type == GossipType.PING && node != null && node.pingSent == 0) node.pingSent = context.now();
         context.links.send(link, new Gossip(type, entries(node), extensions, 0), 0);
     }

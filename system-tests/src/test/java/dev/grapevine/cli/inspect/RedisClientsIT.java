@@ -51,6 +51,7 @@ class RedisClientsIT {
                     RedisClusterClient client = RedisClusterClient.create(
                             "redis://127.0.0.2:" + addressOf(masters.getFirst()).getPort())) {
                 useLettuce(client);
+                for (Jedis master : masters) assertThat(servers.log(master)).doesNotContain("Shard id");
                 observer.stop(); // as after kill -9
                 await(() -> masters.getFirst().clusterNodes().contains("slave,fail "));
                 useLettuce(client);
