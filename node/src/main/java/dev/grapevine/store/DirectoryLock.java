@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * owner's PID, which the owner verifies while writing. The lock file also holds its own file key, so that a copy of the
  * directory is not considered locked.
  */
-final class DirectoryLock implements AutoCloseable {
+public final class DirectoryLock implements AutoCloseable {
     private static final Set<Object> OWNED = ConcurrentHashMap.newKeySet(); // by this process
     private static final String SELF = describe(ProcessHandle.current());
     private static final int MAX_FILE_BYTES = 1024;
@@ -55,7 +55,7 @@ final class DirectoryLock implements AutoCloseable {
      * @param directory created if missing
      * @throws IOException if it is unusable or locked by another node
      */
-    static DirectoryLock acquire(Path directory) throws IOException {
+    public static DirectoryLock acquire(Path directory) throws IOException {
         try {
             Files.createDirectories(directory);
             Object identity = identity(directory);

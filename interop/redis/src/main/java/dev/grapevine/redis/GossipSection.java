@@ -31,7 +31,8 @@ final class GossipSection {
         ClusterNode node = link.node;
         List<Extension> extensions = new ArrayList<>();
         // Redis 7.0 logs every unknown extension, and Valkey every shard id from a replica of no master.
-        if (node != null && node.announcesShard && !context.settings.isObserver()) extensions.add(Extension.shard(context.cluster.self.shard));
+        if (node != null && node.announcesShard && !context.settings.isObserver())
+            extensions.add(Extension.shard(context.cluster.self.shard));
         if (type == GossipType.PING && node != null && node.pingSent == 0) node.pingSent = context.now();
         context.links.send(link, new Gossip(type, entries(node), extensions, 0), 0);
     }

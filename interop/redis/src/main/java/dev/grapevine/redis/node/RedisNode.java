@@ -14,6 +14,7 @@ import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
+import dev.grapevine.store.DirectoryLock;
 import dev.grapevine.store.PrivateFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -66,6 +67,7 @@ public final class RedisNode implements AutoCloseable {
 
     private final RedisSettings settings;
     private final @Nullable Path file;
+    private final @Nullable DirectoryLock lock;
     private final CopyOnWriteArrayList<Consumer<? super RedisEvent>> listeners;
     private final CountDownLatch accepted = new CountDownLatch(1);
     private final EventLoop loop;
@@ -78,6 +80,7 @@ public final class RedisNode implements AutoCloseable {
             RedisSettings settings,
             String nodesConf,
             @Nullable Path file,
+            @Nullable DirectoryLock lock,
             EventLoop loop,
             Sockets bus,
             Departure departure,
@@ -86,6 +89,7 @@ public final class RedisNode implements AutoCloseable {
             List<Consumer<? super RedisEvent>> listeners) {
         this.settings = settings;
         this.file = file;
+        this.lock = lock;
         this.loop = loop;
         this.departure = departure;
         this.listeners = new CopyOnWriteArrayList<>(listeners);
@@ -274,6 +278,11 @@ public final class RedisNode implements AutoCloseable {
         if (isStopped.getAndSet(true)) return;
         host.close();
         loop.close();
+        try {
+            if (lock != null) lock.close();
+        } catch (IOException e) {
+            LOG.warn("cannot release the lock beside {}: {}", file, e.toString());
+        }
     }
 
     /**

@@ -5,6 +5,7 @@ import dev.grapevine.redis.RedisEvent;
 import dev.grapevine.redis.RedisSettings;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
+import dev.grapevine.store.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -101,23 +102,21 @@ public final class RedisNodeBuilder {
     /**
      * Starts the node and joins the cluster.
      *
-     * @throws IOException if a port is in use, the directory is unusable, no seed responds, or a seed belongs to
+     * @throws IOException if a port is in use, the directory is unusable or in use, no seed responds, or a seed belongs to
      *     another cluster than the directory
      */
     public RedisNode start() throws IOException {
         // IPv6 nodes cannot reach an IPv4-only socket.
         for (String seed : seeds) if (bind.isWildcard() && bus(seed).v6()) bind = new Address(0, 0, bind.port(), true);
-        RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
-        Path file = dataDirectory == null
-                ? null
-                : Files.createDirectories(dataDirectory).resolve("nodes.conf");
-        String stored = file != null && Files.exists(file) ? Files.readString(file) : "";
-        Sockets bus = Sockets.bind(bind);
+        DirectoryLock lock = dataDirectory == null ? null : DirectoryLock.acquire(dataDirectory);
+        Sockets bus = null;
         RedisNode node;
         try {
-            node = start(bus, stored, file, random);
+            bus = Sockets.bind(bind);
+            node = start(bus, lock);
         } catch (IOException | RuntimeException e) {
-            bus.close();
+            if (bus != null) bus.close();
+            if (lock != null) lock.close();
             throw e;
         }
         try {
@@ -129,8 +128,10 @@ public final class RedisNodeBuilder {
         }
     }
 
-    private RedisNode start(Sockets bus, String stored, @Nullable Path file, RandomGenerator random)
-            throws IOException {
+    private RedisNode start(Sockets bus, @Nullable DirectoryLock lock) throws IOException {
+        RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
+        Path file = dataDirectory == null ? null : dataDirectory.resolve("nodes.conf");
+        String stored = file != null && Files.exists(file) ? Files.readString(file) : "";
         RedisSettings settings = new RedisSettings(
                 stored.isBlank() ? RedisSettings.randomId(random) : RedisSettings.idIn(stored),
                 !announced.isEmpty() || bind.isWildcard() ? announced : bind.host(),
@@ -141,7 +142,7 @@ public final class RedisNodeBuilder {
         EventLoop loop = EventLoop.start("redis-" + settings.busPort());
         try {
             Departure departure = new Departure(credentials, tls);
-            return new RedisNode(settings, stored, file, loop, bus, departure, tls, random, listeners);
+            return new RedisNode(settings, stored, file, lock, loop, bus, departure, tls, random, listeners);
         } catch (RuntimeException e) {
             loop.close();
             throw e;

@@ -83,6 +83,7 @@ class RedisNodeIT {
                         .until(() -> Files.exists(nodesConf)
                                 && Files.readString(nodesConf).contains(first.id()));
                 assertThat(node.members()).hasSize(2);
+                assertThatThrownBy(() -> node().dataDirectory(folder).start()).hasMessageContaining("in use");
             }
             assertThatThrownBy(() -> node().dataDirectory(folder)
                             .seeds(List.of(seed(other)))
