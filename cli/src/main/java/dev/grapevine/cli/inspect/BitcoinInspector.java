@@ -172,7 +172,9 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
     }
 
     private String describeFailure(Node node, NetworkReport report) {
-        String reason = node.failure().isEmpty() ? "no handshake yet" : node.failure();
+        String reason = node.failure().isEmpty()
+                ? "no handshake so far; if this lasts, it is frozen or no Bitcoin node"
+                : node.failure();
         if (report.silent().contains(node.address())) reason = "a ping is overdue";
         return node.address()
                 + (nodes.isUnconfirmed(node) ? " is advertised but has never responded: " : " does not respond: ")
