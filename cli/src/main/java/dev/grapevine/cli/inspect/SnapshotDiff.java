@@ -53,11 +53,7 @@ final class SnapshotDiff implements InspectOptions.SnapshotSource {
                         (old == null ? "" : "was " + old.status() + ", ") + "now " + member.status(),
                         current.reportsOn(member.name()));
             if (old != null && !old.tags().equals(member.tags()))
-                addEvent(
-                        "updated",
-                        member,
-                        "its tags have changed",
-                        tagChanges(old.tags(), member.tags()));
+                addEvent("updated", member, "its tags have changed", tagChanges(old.tags(), member.tags()));
         }
         for (MemberInfo removed : remaining.values())
             addEvent("reaped", removed, "no member lists it any more", List.of());
