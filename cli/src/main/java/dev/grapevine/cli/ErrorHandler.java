@@ -39,8 +39,8 @@ final class ErrorHandler implements IParameterExceptionHandler, IExecutionExcept
         CommandLine command = error.getCommandLine();
         if (error instanceof UnmatchedArgumentException unknown) {
             List<String> suggestions = unknown.getSuggestions();
-            return "unknown " + (unknown.isUnknownOption() ? "option " : "argument ")
-                    + String.join(" ", unknown.getUnmatched())
+            String first = unknown.getUnmatched().getFirst(); // the value of an unknown option may be a secret
+            return "unknown " + (unknown.isUnknownOption() ? "option " + first.split("=", 2)[0] : "argument " + first)
                     + (suggestions.isEmpty() ? "" : "; did you mean " + String.join(" or ", suggestions) + "?");
         }
         // picocli's own message does not list the available commands.

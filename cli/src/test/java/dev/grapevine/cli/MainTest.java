@@ -53,6 +53,8 @@ class MainTest {
         "members --help, 0, 127.0.0.1:7946",
         "inspect serf --addr 127.0.0.1:1 --count 1, 1, nothing listens at 127.0.0.1:1",
         "inspect serf 127.0.0.1:1 --interval 0s, 2, at least 1ms",
+        "inspect redis 127.0.0.1:1 --password=secret more, 2, unknown option --password (",
+        "inspect serf 127.0.0.1:0, 2, port",
         "inspect serf 127.0.0.1:1 --key-file none, 2, cannot read the key file",
         "inspect redis, 2, exactly one node",
         "inspect bitcoin 127.0.0.1 --addr 127.0.0.2, 2, exactly one node",

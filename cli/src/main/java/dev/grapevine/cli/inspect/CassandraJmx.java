@@ -27,9 +27,9 @@ final class CassandraJmx implements AutoCloseable {
      *
      * @param error why there is none; empty if there is
      */
-    record Report(Set<Address> up, Set<Address> down, String error) {
+    record Report(Set<Address> up, Set<Address> down, boolean servesCql, String error) {
         static Report failed(String error) {
-            return new Report(Set.of(), Set.of(), error);
+            return new Report(Set.of(), Set.of(), false, error);
         }
     }
 

@@ -114,6 +114,7 @@ final class CassandraJmxClient implements AutoCloseable {
             return new Report(
                     nodes(server.getAttribute(bean, "LiveNodesWithPort")),
                     nodes(server.getAttribute(bean, "UnreachableNodesWithPort")),
+                    Boolean.TRUE.equals(server.getAttribute(bean, "NativeTransportRunning")),
                     "");
         } catch (RuntimeException e) {
             close();

@@ -149,6 +149,11 @@ final class CassandraRing {
         List<Address> unread = select(node -> reports.containsKey(node.address())
                 && !reports.get(node.address()).error().isEmpty());
         if (!unread.isEmpty()) return ClusterHealth.unknown("all nodes gossip, but JMX fails for " + names(unread));
+        List<Address> withoutCql = select(node -> reports.containsKey(node.address())
+                && !reports.get(node.address()).servesCql());
+        if (withoutCql.size() == nodes.size())
+            return ClusterHealth.down("no node accepts CQL clients (see nodetool statusbinary)");
+        if (!withoutCql.isEmpty()) return ClusterHealth.degraded("CQL is disabled on " + names(withoutCql));
         if (nodes.size() == 1) return ClusterHealth.healthy("its only node is up");
         boolean allReported = nodes.stream().allMatch(node -> reports.containsKey(node.address()));
         return ClusterHealth.healthy("all " + nodes.size() + " nodes are up"

@@ -50,18 +50,22 @@ final class ConsulPool {
                 .filter(member ->
                         member.status().equals("failed") && member.tags().isEmpty())
                 .count();
-        long voters = servers.size();
-        for (MemberInfo server : servers) {
-            String expect = server.tags().getOrDefault("expect", "");
-            if (expect.matches("[0-9]{1,3}"))
-                voters = Math.max(voters, Math.min(Integer.parseInt(expect), servers.size() + failedWithoutTags));
-        }
+        long expected = servers.stream()
+                .map(server -> server.tags().getOrDefault("expect", ""))
+                .mapToLong(expect -> expect.matches("[0-9]{1,3}") ? Long.parseLong(expect) : 0)
+                .max()
+                .orElse(0);
+        long voters = Math.max(servers.size(), Math.min(expected, servers.size() + failedWithoutTags));
         long reachable = responses.values().stream()
                 .mapToLong(state -> servers.stream()
                         .filter(server -> !server.status().equals("failed") && state.gossipsWith(server.name()))
                         .count())
                 .max()
                 .orElse(0);
+        // Without a leader, a server that is forced to leave the gossip pool stays a Raft peer.
+        if (2 * reachable > voters && 2 * reachable <= expected)
+            return ClusterHealth.unknown("only " + reachable + " of the " + expected
+                    + " servers of bootstrap_expect are alive, so Raft may have no quorum: ask /v1/status/leader");
         if (2 * reachable > voters)
             return new ClusterHealth(gossip.status(), gossip.summary() + " (gossip only: Raft is not observed)");
         return ClusterHealth.down((voters == 0

@@ -59,7 +59,9 @@ final class InspectOptions {
     InetSocketAddress contactAddress(Output output, String argument, int defaultPort) {
         if (address.isEmpty() == argument.isEmpty())
             throw output.usageError("specify exactly one node, such as 10.0.0.5:" + defaultPort);
-        return output.address(address.isEmpty() ? argument : address, defaultPort);
+        InetSocketAddress contact = output.address(address.isEmpty() ? argument : address, defaultPort);
+        output.checkRange("the port", contact.getPort(), 1, 65_535);
+        return contact;
     }
 
     /** Returns whether snapshots are also shown on the dashboard or in a report. */

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -103,8 +104,22 @@ final class RedisClient {
                 } catch (JedisDataException e) {
                     denied = String.valueOf(e.getMessage());
                 }
+            try {
+                for (String setting : settingsNeededFor(info)) info.putAll(jedis.configGet(setting));
+            } catch (JedisDataException e) {
+                // Many users may not read the configuration; the diagnosis then says less.
+            }
             return new RedisReply(nodes, info, denied);
         });
+    }
+
+    /** Returns the settings that decide whether a server with this {@code INFO} refuses writes. */
+    private static List<String> settingsNeededFor(Map<String, String> info) {
+        List<String> settings = new ArrayList<>();
+        if (info.containsKey("min_slaves_good_slaves")) settings.add("min-replicas-to-write");
+        if ("err".equals(info.get("rdb_last_bgsave_status")))
+            settings.addAll(List.of("save", "stop-writes-on-bgsave-error"));
+        return settings;
     }
 
     /** Sends {@code CLUSTER FORGET}. Afterwards the server does not know the id, whether or not it did before. */

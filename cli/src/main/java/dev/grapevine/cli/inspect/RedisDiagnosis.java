@@ -13,9 +13,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Decides from the servers' replies whether a Redis cluster works, and explains what is wrong. */
 final class RedisDiagnosis {
+    private static final int MAX_LAG_SECONDS = 10; // the default of min-replicas-max-lag
+    private static final Pattern ONLINE_REPLICA =
+            Pattern.compile("ip=([^,]*),port=(\\d+),state=online,.*lag=(\\d{1,18})(,.*)?");
+
     private final RedisTopology cluster;
     private final List<String> outages = new ArrayList<>();
     private final List<String> faults = new ArrayList<>();
@@ -94,15 +100,32 @@ final class RedisDiagnosis {
         }
         for (RedisNodeLine master : lost) warnings.add(RedisFailover.outlook(cluster, master));
         if (unserved > 0) outages.add(unserved + " of " + Slots.COUNT + " slots have no working master");
-        for (RedisNodeLine master : cluster.masters()) {
-            RedisReply reply = cluster.replyOf(master);
-            if (reply.field("loading").equals("1")) outages.add(master.name() + " is loading its data");
-            else if (reply.field("min_slaves_good_slaves").equals("0"))
-                outages.add(master.name() + " refuses writes: it has fewer replicas than min-replicas-to-write");
-            if (reply.field("rdb_last_bgsave_status").equals("err")
-                    || reply.field("aof_last_write_status").equals("err"))
-                faults.add(master.name() + " cannot save its data, and by default refuses writes until it can");
-        }
+        for (RedisNodeLine master : cluster.masters()) checkWrites(master.name(), cluster.replyOf(master));
+    }
+
+    /** Finds a master that is up but refuses requests, by the conditions of Redis's {@code processCommand}. */
+    private void checkWrites(String master, RedisReply reply) {
+        if (reply.field("loading").equals("1")) outages.add(master + " is loading its data");
+        if (reply.field("paused_actions").matches("write|all")) outages.add(master + " has paused its clients");
+        if (!reply.field("min_slaves_good_slaves").isEmpty()
+                && reply.number("min_slaves_good_slaves") < Math.max(1, reply.number("min-replicas-to-write")))
+            outages.add(master + " refuses writes (NOREPLICAS): it has fewer replicas than min-replicas-to-write");
+
+        String policy = reply.field("maxmemory_policy");
+        boolean canEvict = policy.startsWith("allkeys")
+                || policy.startsWith("volatile") && reply.field("db0").matches(".*,expires=[1-9].*");
+        long limit = reply.number("maxmemory");
+        if (!canEvict && limit > 0 && reply.number("used_memory") - reply.number("mem_not_counted_for_evict") > limit)
+            outages.add(master + " refuses writes (OOM): it has reached maxmemory and can evict nothing");
+
+        boolean saveFailed = reply.field("rdb_last_bgsave_status").equals("err");
+        boolean stopsWrites = reply.field("stop-writes-on-bgsave-error").equals("yes")
+                && !reply.field("save").isEmpty();
+        if (saveFailed && stopsWrites || reply.field("aof_last_write_status").equals("err"))
+            outages.add(master + " refuses writes (MISCONF): it cannot save its data");
+        else if (saveFailed && reply.field("stop-writes-on-bgsave-error").isEmpty())
+            unknowns.add(master + " failed to save its data, and may refuse writes (CONFIG GET is not permitted)");
+        else if (saveFailed) warnings.add("The last BGSAVE of " + master + " failed.");
     }
 
     /** Returns why a node is out of service, as a relative clause; empty if nothing shows that it is. */
@@ -155,6 +178,7 @@ final class RedisDiagnosis {
     private void checkReplication() {
         for (RedisNodeLine node : cluster.responding()) {
             RedisReply reply = cluster.replyOf(node);
+            checkLag(node, reply);
             if (!reply.field("master_link_status").equals("down")) continue;
             String link = "replication link from " + cluster.nameOf(node.master()) + " to " + node.name()
                     + (reply.field("master_sync_in_progress").equals("1") ? " is down (synchronizing)" : " is down");
@@ -167,6 +191,16 @@ final class RedisDiagnosis {
                         && cluster.replicasOf(master).stream()
                                 .noneMatch(replica -> problemOf(replica).isEmpty()));
         if (!alone.isEmpty()) warnings.add("No working replica, so no failover, for " + names(alone) + ".");
+    }
+
+    /** Finds a link that counts as up until {@code repl-timeout}, although the replica's acks, one a second, have stopped. */
+    private void checkLag(RedisNodeLine master, RedisReply reply) {
+        for (int i = 0; !reply.field("slave" + i).isEmpty(); i++) {
+            Matcher replica = ONLINE_REPLICA.matcher(reply.field("slave" + i));
+            if (replica.matches() && Long.parseLong(replica.group(3)) > MAX_LAG_SECONDS)
+                faults.add("replication from " + master.name() + " to " + replica.group(1) + ":" + replica.group(2)
+                        + " has stalled for " + replica.group(3) + " s");
+        }
     }
 
     private void checkSlotMaps() {

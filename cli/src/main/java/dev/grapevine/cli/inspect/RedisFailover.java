@@ -62,7 +62,6 @@ final class RedisFailover {
     }
 
     private static long offset(RedisTopology cluster, RedisNodeLine replica) {
-        String offset = cluster.replyOf(replica).field("slave_repl_offset");
-        return offset.matches("\\d{1,18}") ? Long.parseLong(offset) : 0;
+        return cluster.replyOf(replica).number("slave_repl_offset");
     }
 }

@@ -178,7 +178,7 @@ final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseabl
         failures.forEach((name, error) -> servers.add(name + " (" + error.getMessage() + ")"));
         // One server that remembers the observer tells the others again, so the command addresses all of them.
         onWarning.accept("The observer may still be listed by " + String.join(", ", servers)
-                + ". Once all servers respond, run with your options for the password and TLS:\n"
+                + ", which would tell the others again. Once all servers respond, run with your options for the password and TLS:\n"
                 + "  redis-cli --cluster call " + failures.keySet().iterator().next() + " CLUSTER FORGET " + node.id());
     }
 

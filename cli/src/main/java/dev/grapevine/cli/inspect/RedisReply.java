@@ -7,7 +7,7 @@ import java.util.Optional;
  * What one Redis server says about itself and the cluster.
  *
  * @param nodes its {@code CLUSTER NODES} by id, without unfinished handshakes
- * @param info the fields of {@code CLUSTER INFO} and {@code INFO}, as far as the user may read them
+ * @param info the fields of {@code CLUSTER INFO} and {@code INFO}, and the settings that they make relevant, as far as the user may read them
  * @param denied why one of these two could not be read; empty if both could
  */
 record RedisReply(Map<String, RedisNodeLine> nodes, Map<String, String> info, String denied) {
@@ -18,6 +18,11 @@ record RedisReply(Map<String, RedisNodeLine> nodes, Map<String, String> info, St
     /** Returns a field of {@link #info}; empty if it is absent. */
     String field(String name) {
         return info.getOrDefault(name, "");
+    }
+
+    /** Returns a numeric field of {@link #info}; 0 if it is absent. */
+    long number(String name) {
+        return field(name).matches("\\d{1,18}") ? Long.parseLong(field(name)) : 0;
     }
 
     /** Returns whether the server answers requests with {@code CLUSTERDOWN}. */

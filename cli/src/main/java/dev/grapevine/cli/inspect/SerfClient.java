@@ -56,7 +56,11 @@ final class SerfClient {
     /** Reads the key file again, so that a running inspector follows a key rotation. */
     void reloadKeys() throws IOException {
         if (keyFile == null) return;
-        if (!Files.isReadable(keyFile)) throw new IOException("cannot read the key file " + keyFile);
+        if (!Files.isReadable(keyFile))
+            throw new IOException(
+                    keyFile.toString().endsWith("=") // probably the key itself, so it is not repeated
+                            ? "--key-file takes the name of a file that contains the key"
+                            : "cannot read the key file " + keyFile);
         try {
             String text = Files.readString(keyFile).strip();
             keys = new Keyring(

@@ -9,9 +9,11 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -27,6 +29,8 @@ final class SerfInspector implements InspectOptions.SnapshotSource {
     private final @Nullable SerfRttEstimator rttEstimator;
     private InetSocketAddress source;
     private Map<String, SerfState.Member> known = Map.of();
+    private long clock; // the highest in the last responses
+    private final Set<String> forgotten = new HashSet<>(); // known only to members that have since lost their state
 
     /** The outcome of asking some members, by name. */
     private record Responses(TreeMap<String, SerfState> states, TreeMap<String, String> errors) {
@@ -71,7 +75,7 @@ final class SerfInspector implements InspectOptions.SnapshotSource {
                     Objects.requireNonNull(known.get(first.getKey())).address());
         }
         query(merge(primary, responses), responses); // the responses may have named further members
-        known = merge(primary, responses);
+        known = withForgotten(merge(primary, responses), responses);
 
         List<MemberInfo> members = members();
         boolean isConsul = ConsulPool.isConsul(members);
@@ -177,6 +181,22 @@ final class SerfInspector implements InspectOptions.SnapshotSource {
                     : listed;
         });
         return merged;
+    }
+
+    /** Keeps the members that nobody lists any more because the survivors have restarted. They have not left. */
+    private Map<String, SerfState.Member> withForgotten(Map<String, SerfState.Member> listed, Responses responses) {
+        long latest = responses.states().values().stream()
+                .mapToLong(SerfState::clock)
+                .max()
+                .orElse(clock);
+        if (latest < clock)
+            known.forEach((name, member) -> {
+                if (!member.status().equals("left")) forgotten.add(name);
+            });
+        clock = latest;
+        forgotten.removeAll(listed.keySet());
+        for (String name : forgotten) listed.put(name, complete(name, new SerfState.Member("unknown", null, Map.of())));
+        return listed;
     }
 
     /** Returns the status of a member that does not respond. That others list it as alive may be out of date. */

@@ -21,10 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * What one Serf member reports in a push/pull.
  *
+ * @param clock its Lamport clock of joins and leaves, which goes back only if it restarts without its snapshot
  * @param members by name
  * @param events its buffer of user events, oldest first
  */
-record SerfState(Map<String, Member> members, List<PushPullState.Slot> events) {
+record SerfState(long clock, Map<String, Member> members, List<PushPullState.Slot> events) {
     private static final List<String> STATUSES = List.of("alive", "suspect", "failed", "left");
 
     /** A member. Its address and tags are no longer gossiped about a minute after it has failed or left. */
@@ -54,7 +55,7 @@ record SerfState(Map<String, Member> members, List<PushPullState.Slot> events) {
         List<PushPullState.Slot> events = new ArrayList<>(serf.events());
         events.removeIf(slot -> slot == null || slot.events() == null);
         events.sort(Comparator.comparing(PushPullState.Slot::lTime));
-        return new SerfState(members, events);
+        return new SerfState(serf.lTime(), members, events);
     }
 
     private static String status(NodeState node, Set<String> left) {

@@ -45,12 +45,19 @@ class CassandraJmxClientIT {
     public interface StorageService {
         String getLocalHostId();
 
+        boolean isNativeTransportRunning();
+
         List<String> getLiveNodesWithPort();
 
         List<String> getUnreachableNodesWithPort();
     }
 
     private final class Node implements StorageService {
+        @Override
+        public boolean isNativeTransportRunning() {
+            return true;
+        }
+
         @Override
         public String getLocalHostId() {
             return "id";
@@ -108,6 +115,7 @@ class CassandraJmxClientIT {
                     .isEqualTo(new Report(
                             Set.of(Address.parse("10.0.0.1", 7000), Address.parse("::1", 7000)),
                             Set.of(Address.parse("10.0.0.2", 7000)),
+                            true,
                             ""));
             assertThat(client.read("other").error()).contains("leads to another node", "--jmx-address");
         }

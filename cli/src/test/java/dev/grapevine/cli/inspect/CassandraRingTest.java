@@ -26,7 +26,7 @@ class CassandraRingTest {
     private static final Address A = Address.loopback(1);
     private static final Address B = Address.loopback(2);
     private static final Address C = Address.loopback(3);
-    private static final Report ALL_UP = new Report(Set.of(A, B, C), Set.of(), "");
+    private static final Report ALL_UP = new Report(Set.of(A, B, C), Set.of(), true, "");
 
     private final Map<Address, Endpoint> endpoints = new TreeMap<>();
     private final Map<Address, ClusterSnapshot.View> views = new TreeMap<>();
@@ -70,9 +70,20 @@ class CassandraRingTest {
     @Test
     void aReportOverridesTheGuess() {
         InspectionSnapshot snapshot =
-                snapshot(Map.of(A, ALL_UP, B, new Report(Set.of(A, B), Set.of(C), ""), C, ALL_UP));
+                snapshot(Map.of(A, ALL_UP, B, new Report(Set.of(A, B), Set.of(C), true, ""), C, ALL_UP));
         assertThat(snapshot.health()).isEqualTo(ClusterHealth.degraded(B + " does not see " + C + ", which is up"));
         assertThat(snapshot.views()).noneMatch(MemberView::inferred);
+    }
+
+    @Test
+    void aNodeThatGossipsButAcceptsNoClientsIsNotHealthy() {
+        Report disabled = new Report(Set.of(A, B, C), Set.of(), false, "");
+        assertThat(snapshot(Map.of(A, ALL_UP, B, disabled, C, ALL_UP)).health().status())
+                .isEqualTo(Status.DEGRADED);
+        assertThat(snapshot(Map.of(A, disabled, B, disabled, C, disabled))
+                        .health()
+                        .status())
+                .isEqualTo(Status.DOWN);
     }
 
     @Test

@@ -20,7 +20,7 @@ class SerfHealthTest {
     private static SerfState sees(String... names) {
         Map<String, SerfState.Member> members = new TreeMap<>();
         for (String name : names) members.put(name, new SerfState.Member("alive", null, Map.of()));
-        return new SerfState(members, List.of());
+        return new SerfState(1, members, List.of());
     }
 
     private static ClusterHealth consul(List<MemberInfo> members, Map<String, SerfState> responses) {
@@ -43,6 +43,12 @@ class SerfHealthTest {
         ClusterHealth health = consul(members, Map.of("a", sees("a")));
         assertThat(health.status()).isEqualTo(Status.DOWN);
         assertThat(health.summary()).contains("1 of 3 servers", "inferred");
+    }
+
+    @Test
+    void serversThatHaveLeftMayStillCountInRaft() {
+        List<MemberInfo> members = List.of(member("a", "alive", SERVER), member("b", "left", SERVER));
+        assertThat(consul(members, Map.of("a", sees("a"))).status()).isEqualTo(Status.UNKNOWN);
     }
 
     @Test

@@ -95,7 +95,9 @@ class CassandraInspectorIT {
                     "--once",
                     "--jmx-address",
                     ip + "=127.0.0.1:" + node.jmxPort);
-            assertThat(result.out).startsWith("Cassandra cluster is healthy").doesNotContainIgnoringCase("inferred");
+            assertThat(result.out) // this node runs without its native transport
+                    .startsWith("Cassandra cluster is down: no node accepts CQL clients")
+                    .doesNotContainIgnoringCase("inferred");
             assertThat(node.connectionBeans("127.0.0.1"))
                     .as("another run adds no MBeans")
                     .isPositive()

@@ -77,6 +77,33 @@ class RedisOutageDrillIT {
     }
 
     @Test
+    void aMasterIsUpButRefusesWrites() throws Exception {
+        Jedis master = servers.cluster().getFirst();
+        servers.replicate(master);
+        awaitOutput(master, "is healthy");
+        for (String[] fault :
+                new String[][] {{"maxmemory", "1", "OOM"}, {"min-replicas-to-write", "2", "NOREPLICAS"}}) {
+            master.configSet(fault[0], fault[1]);
+            assertThatThrownBy(() -> master.set("b", "1")).hasMessageStartingWith(fault[2]);
+            assertThat(inspect(addressOf(master).toString()).text())
+                    .startsWith("Redis cluster is down")
+                    .contains(fault[2]);
+            master.configSet(fault[0], "0");
+        }
+
+        Path snapshot = servers.directory(master).resolve("dump.rdb");
+        Files.deleteIfExists(snapshot);
+        Files.createDirectory(snapshot);
+        master.configSet("save", "3600 1");
+        master.bgsaveSchedule();
+        awaitOutput(master, "refuses writes (MISCONF)");
+        assertThatThrownBy(() -> master.set("b", "1")).hasMessageStartingWith("MISCONF");
+        master.configSet("save", "");
+        master.set("b", "1");
+        assertThat(awaitOutput(master, "is healthy").text()).contains("The last BGSAVE");
+    }
+
+    @Test
     @Tag("long")
     void theContactCrashes() throws Exception {
         List<Jedis> masters = servers.cluster();

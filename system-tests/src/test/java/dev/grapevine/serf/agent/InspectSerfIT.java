@@ -82,6 +82,10 @@ class InspectSerfIT {
             first.kill();
             assertThat(inspector.await("/v1/state", "failed or cut off (first)"))
                     .contains(fixture.ip(2));
+
+            second.kill();
+            fixture.startAt(2, REAL, "second", "-encrypt=" + NEW_KEY); // it has forgotten the first
+            inspector.await("/v1/state", "nor reported as failed (first)");
         }
     }
 
