@@ -78,6 +78,7 @@ public final class Grapevine implements AutoCloseable {
     private final ReplicatedState state;
     private final Rpc rpc;
     private final RingRegistry rings;
+    private final SeedDiscovery discovery;
     private final Object lock = new Object();
     private final GracefulLeave gracefulLeave;
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -95,7 +96,9 @@ public final class Grapevine implements AutoCloseable {
             EventRouter router,
             NodeResources resources,
             ListenerRegistry listeners,
+            SeedDiscovery discovery,
             NodeConfig config) {
+        this.discovery = discovery;
         this.name = name;
         this.machine = machine;
         this.driver = driver;
@@ -157,6 +160,7 @@ public final class Grapevine implements AutoCloseable {
             pendingSeeds = List.of();
             driver.command(new SyncCommand.Start());
         }
+        discovery.start();
     }
 
     /** Returns this node's name. */
@@ -290,7 +294,8 @@ public final class Grapevine implements AutoCloseable {
     public CompletableFuture<Void> initialSync(Duration timeout) {
         joinSeeds(); // otherwise a node that is still starting would wait for seeds that it has not contacted
         return driver.command(new SyncCommand.Await(TimeUnit.NANOSECONDS.convert(timeout)))
-                .thenAccept(result -> Waits.throwIfTimedOut(result, "the initial sync of " + name, timeout));
+                .thenAccept(result -> Waits.throwIfTimedOut(
+                        result, "the initial sync of " + name + discovery.problemsInParentheses(), timeout));
     }
 
     /** Spreads a UTF-8 string as a rumor; see {@link #gossip(byte[])}. */
@@ -554,6 +559,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     private void leaveAndStop() {
+        discovery.deregister();
         gracefulLeave.await();
         stop();
     }
@@ -706,6 +712,20 @@ public final class Grapevine implements AutoCloseable {
         public Builder seeds(String... seeds) {
             for (String seed : seeds)
                 config.seeds.addAll(SeedParser.parse(Objects.requireNonNull(seed, "seeds must not contain null")));
+            return this;
+        }
+
+        /**
+         * Adds a source of seeds that is polled for as long as the node runs, beside {@link #seeds} and other providers. A
+         * node that is alone is not ready and owns no ring keys until each provider has answered; the {@link
+         * #coldStartTimeout} starts then. Failures are logged and retried, and do not affect a node that has joined.
+         *
+         * @throws IllegalArgumentException if its {@link SeedProvider#pollInterval} is not positive
+         */
+        public Builder seedProvider(SeedProvider provider) {
+            Objects.requireNonNull(provider, "seedProvider must not be null");
+            positive("the pollInterval of a seedProvider", provider.pollInterval());
+            config.seedProviders.add(provider);
             return this;
         }
 

@@ -26,6 +26,7 @@ final class HealthMonitor {
     private final Supplier<@Nullable String> unresolvedName;
     private boolean isSilent; // these two are used only on the event loop
     private boolean havePathsChanged;
+    private volatile Supplier<String> providerProblems = () -> "";
     private volatile long currentAsOfNanos;
     private volatile @Nullable Member conflicting;
     private volatile @Nullable Reason disconnected;
@@ -37,6 +38,11 @@ final class HealthMonitor {
         this.staleness = machine.staleness();
         this.laggingAfterNanos = staleness.laggingAfterNanos();
         this.unresolvedName = unresolvedName;
+    }
+
+    /** Sets the source of what is wrong with the seed providers; it must be thread-safe, and empty if nothing is. */
+    void explainNotJoined(Supplier<String> providerProblems) {
+        this.providerProblems = providerProblems;
     }
 
     void onEvent(Event event) {
@@ -87,6 +93,7 @@ final class HealthMonitor {
         Member holder = conflicting;
         if (holder != null) reasons.add(HealthReasons.nameConflict(holder));
         Reason reason = disconnected;
+        if (HealthReasons.NOT_JOINED.equals(reason)) reason = HealthReasons.notJoined(providerProblems.get());
         if (reason != null) reasons.add(reason);
         if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
         String name = unresolvedName.get();

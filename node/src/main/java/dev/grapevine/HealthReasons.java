@@ -26,6 +26,12 @@ final class HealthReasons {
 
     private HealthReasons() {}
 
+    static Reason notJoined(String providerProblems) {
+        return providerProblems.isEmpty()
+                ? NOT_JOINED
+                : of(Kind.NOT_JOINED, "no seed has responded: " + providerProblems);
+    }
+
     static Reason nameConflict(Member holder) {
         return of(
                 Kind.NAME_CONFLICT,

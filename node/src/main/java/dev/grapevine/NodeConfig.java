@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeConfig {
     final String name;
     final List<String> seeds = new ArrayList<>();
+    final List<SeedProvider> seedProviders = new ArrayList<>();
 
     String cluster = "default";
     Profile profile = Profile.LAN;

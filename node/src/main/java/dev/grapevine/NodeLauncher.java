@@ -147,7 +147,10 @@ final class NodeLauncher {
             if (config.inspectable) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);
-            Grapevine node = new Grapevine(config.name, machine, driver, router, resources, listeners, config);
+            SeedDiscovery discovery = new SeedDiscovery(config, binding.isSimulated(), machine, driver, router);
+            health.explainNotJoined(discovery::problems);
+            Grapevine node =
+                    new Grapevine(config.name, machine, driver, router, resources, listeners, discovery, config);
             if (lookup != null) lookup.watch(node::isClosed, driver::post);
             else if (config.advertised == null && binding.addresses().size() > 1)
                 driver.post(new MemberCommand.SetListenAddresses(binding.addresses()));

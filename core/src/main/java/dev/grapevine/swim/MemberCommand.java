@@ -56,4 +56,16 @@ public sealed interface MemberCommand extends Command {
 
     /** Removes a failed member cluster-wide. Rejected if the member is unknown or has not failed. */
     record ForceLeave(String name) implements MemberCommand {}
+
+    /**
+     * Replaces the seeds that seed providers list; those of {@link Join} stay.
+     *
+     * @param isComplete whether every provider has answered at least once
+     * @param coldStartTimeoutNanos how long the seeds of the first complete list may stay silent before they count as down
+     */
+    record ProvideSeeds(List<String> seeds, boolean isComplete, long coldStartTimeoutNanos) implements MemberCommand {
+        public ProvideSeeds {
+            seeds = List.copyOf(seeds);
+        }
+    }
 }

@@ -162,6 +162,7 @@ public final class Membership {
         switch (command) {
             case MemberCommand.Join(List<String> names) -> seeds.join(names);
             case MemberCommand.ExpectSeeds(long timeoutNanos) -> seeds.expectSeeds(timeoutNanos);
+            case MemberCommand.ProvideSeeds provided -> seeds.provide(provided);
             case MemberCommand.Leave() -> leave();
             case MemberCommand.SetTags(Tags tags) -> changeSelf(context.self.member.address(), tags);
             case MemberCommand.SetAddress(Address address) -> changeSelf(address, context.self.member.tags());
@@ -228,6 +229,7 @@ public final class Membership {
                 case Timer.ReconnectDue(String name) -> suspicions.reconnect(name);
                 case Timer.ReapDue(String name) -> memberList.reap(name);
                 case Timer.SeedDue(int seed) -> seeds.onRetryDue(seed);
+                case Timer.ProvidedSeedsDue() -> seeds.onProvidedSeedsDue();
                 case Timer.AnnounceDue(Message.Announce.Kind kind) -> joinHandler.flushBatch(kind);
                 case Timer.OverlayDue() -> view.tick();
                 case Timer.LeaveEnd() -> {

@@ -45,12 +45,13 @@ final class SeedList {
     private static final int MAX_BACKOFF_SHIFT = 6;
     private static final int MAX_BACKOFF_SHIFT_ALONE = 3;
     private static final int MAX_BACKOFF_SHIFT_STARTING = 1;
-    private static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
-    private static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
+    static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
+    static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
 
     private final MembershipContext context;
     private final int defaultPort; // this node's own port
     private final List<Seed> seeds = new ArrayList<>();
+    private final ProvidedSeeds provided;
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
     private final Map<Address, Integer> knownNameTags = new HashMap<>(); // of known peers; never iterated
     private boolean hasJoined;
@@ -60,6 +61,7 @@ final class SeedList {
 
     SeedList(MembershipContext context) {
         this.context = context;
+        provided = new ProvidedSeeds(context);
         defaultPort = context.self.member.address().port();
     }
 
@@ -68,10 +70,12 @@ final class SeedList {
     /** Records a packet from this address. A node with a partial view stops retrying that seed. */
     void onPacketFrom(Address address) {
         for (Seed seed : seeds) if (seed.addresses.contains(address)) seed.responded = true;
+        provided.onPacketFrom(address);
     }
 
     /** Retries all seeds after this node has lost all its neighbors. */
     void retryAll() {
+        provided.retryAll();
         for (int i = 0; i < seeds.size(); i++) {
             seeds.get(i).responded = false;
             context.timers.set(
@@ -83,13 +87,18 @@ final class SeedList {
 
     /** Returns whether this node has never reached another member while some seed may still be one. */
     boolean isJoining() {
+        return !hasJoined() && (hasSilentSeed() || provided.isSilent());
+    }
+
+    private boolean hasJoined() {
         hasJoined |= context.table.size() > 1;
-        return !hasJoined && hasSilentSeed();
+        return hasJoined;
     }
 
     /** Returns whether some seed has not responded yet, and has not been silent for the cold start timeout. */
     boolean isAwaitingSeeds(long nowNanos) {
-        return (expectsSeeds || nowNanos < awaitUntilNanos) && hasSilentSeed();
+        return (expectsSeeds || nowNanos < awaitUntilNanos) && hasSilentSeed()
+                || provided.isAwaited(nowNanos, hasJoined());
     }
 
     void expectSeeds(long coldStartTimeoutNanos) {
@@ -100,6 +109,7 @@ final class SeedList {
     /** Extends the cold start timeout, because a paused node has not been asking. */
     void onPause(long pauseNanos) {
         if (context.nowNanos - pauseNanos < awaitUntilNanos) awaitUntilNanos += pauseNanos;
+        provided.onPause(pauseNanos);
     }
 
     private boolean hasSilentSeed() {
@@ -115,14 +125,17 @@ final class SeedList {
     /** Records that this node received its own join from one of its own addresses. */
     void reachedSelf(Address from) {
         for (Seed seed : seeds)
-            for (Address address : seed.addresses)
-                // A packet to any loopback address may come from 127.0.0.1.
-                if (address.equals(from) || address.isLoopback() && from.isLoopback() && address.port() == from.port())
-                    ownAddresses.add(address);
+            for (Address address : seed.addresses) if (mayBeSourceOf(from, address)) ownAddresses.add(address);
+        provided.reachedSelf(from);
+    }
+
+    // A packet to any loopback address may come from 127.0.0.1.
+    static boolean mayBeSourceOf(Address from, Address own) {
+        return own.equals(from) || own.isLoopback() && from.isLoopback() && own.port() == from.port();
     }
 
     boolean isEmpty() {
-        return seeds.isEmpty();
+        return seeds.isEmpty() && !provided.isInUse();
     }
 
     /** Adds seeds, each {@code host:port}, a host or a literal address. Adds none of them if one is malformed. */
@@ -140,22 +153,19 @@ final class SeedList {
     }
 
     private Seed parse(String name) {
-        Address literal = Address.parse(name, defaultPort);
-        if (literal != null) return new Seed(true, literal.host(), literal.port(), List.of(literal));
-        int colon = name.lastIndexOf(':');
-        return colon < 0
-                ? new Seed(true, name, defaultPort, List.of())
-                : new Seed(true, name.substring(0, colon), port(name, colon), List.of());
+        SeedName parsed = SeedName.parse(name, defaultPort);
+        return new Seed(true, parsed.host(), parsed.port(), parsed.literal());
     }
 
-    private static int port(String name, int colon) {
-        try {
-            int port = Integer.parseInt(name.substring(colon + 1));
-            if (port > 0 && port <= 0xFFFF) return port;
-        } catch (NumberFormatException e) {
-            // reported below
-        }
-        throw new IllegalArgumentException("seed must be HOST:PORT: " + name);
+    /** Replaces the seeds from providers. Changes nothing if one is malformed. */
+    void provide(MemberCommand.ProvideSeeds command) {
+        List<SeedName> names = new ArrayList<>();
+        for (String name : command.seeds()) names.add(SeedName.parse(name, defaultPort));
+        provided.set(names, command.isComplete(), command.coldStartTimeoutNanos(), hasJoined());
+    }
+
+    void onProvidedSeedsDue() {
+        provided.onRetryDue();
     }
 
     /** Adds members that this node knew earlier. They are tried until it is in a cluster. */
@@ -170,7 +180,7 @@ final class SeedList {
     /** Returns the name tag of the only member that may accept a join at this address; 0 for any, as at a seed's. */
     int expectedNameTag(Address address) {
         for (Seed seed : seeds) if (seed.configured && seed.addresses.contains(address)) return 0;
-        return knownNameTags.getOrDefault(address, 0);
+        return provided.contains(address) ? 0 : knownNameTags.getOrDefault(address, 0);
     }
 
     private void add(Seed added) {
@@ -188,25 +198,32 @@ final class SeedList {
         // A name is resolved before each contact: its old addresses may belong to another application by now.
         if (seed.needsResolving) context.effects.add(new Membership.Effect.Resolve(seed.host, seed.port));
         else contact(seed);
+        boolean isAwaited = context.nowNanos < awaitUntilNanos && seed.configured && !seed.wasReached;
+        if (isAwaited) seed.wasReached = !isSilent(seed);
+        context.timers.set(
+                new Timer.SeedDue(index),
+                context.nowNanos + retryDelayNanos(context, seed.attempts++, isAwaited && !seed.wasReached));
+    }
+
+    /** Returns the delay after an attempt, counted from 0. */
+    static long retryDelayNanos(MembershipContext context, int attempt, boolean isAwaited) {
         // Once in a cluster, a missing seed may be in another partition, so back off further than when alone. The first
         // retries are fast, because a packet may be lost, and a busy seed replies through other members.
         int maxShift = context.table.live() > 1 ? MAX_BACKOFF_SHIFT : MAX_BACKOFF_SHIFT_ALONE;
         // Silence is evidence of a cold start only if this node kept asking.
-        if (context.nowNanos < awaitUntilNanos && seed.configured && !seed.wasReached) {
-            seed.wasReached = !isSilent(seed);
-            if (!seed.wasReached) maxShift = MAX_BACKOFF_SHIFT_STARTING;
-        }
-        int backoffShift = Math.min(seed.attempts++ - FAST_ATTEMPTS, maxShift);
-        long backoff = backoffShift < 0
-                ? context.health.backOff(context.settings.seedRetryNanos() / 4)
-                : context.settings.seedRetryNanos() << backoffShift;
-        context.timers.set(new Timer.SeedDue(index), context.nowNanos + context.jittered(backoff));
+        if (isAwaited) maxShift = MAX_BACKOFF_SHIFT_STARTING;
+        int backoffShift = Math.min(attempt - FAST_ATTEMPTS, maxShift);
+        return context.jittered(
+                backoffShift < 0
+                        ? context.health.backOff(context.settings.seedRetryNanos() / 4)
+                        : context.settings.seedRetryNanos() << backoffShift);
     }
 
     void onResolved(String host, int port, List<Address> addresses) {
         if (addresses.isEmpty()) return; // the name of a dead pod; its last address may have been reused
         List<Address> sorted = new ArrayList<>(addresses); // DNS servers rotate their records
         sorted.sort(null);
+        provided.onResolved(host, port, sorted);
         for (Seed seed : seeds) {
             if (!seed.host.equals(host) || seed.port != port || !seed.needsResolving) continue;
             seed.addresses = sorted;

@@ -26,6 +26,9 @@ sealed interface Timer {
     /** Retry a seed and resolve it again. */
     record SeedDue(int seed) implements Timer {}
 
+    /** Contact some of the seeds that providers list. */
+    record ProvidedSeedsDue() implements Timer {}
+
     /** Announce a batch of members. */
     record AnnounceDue(Message.Announce.Kind kind) implements Timer {}
 

@@ -23,6 +23,7 @@ import java.util.function.Consumer;
  */
 final class DnsResolver {
     private static final int THREADS = 4;
+    private static final int MAX_HOSTS = 4_096; // seed providers list new names for as long as the node runs
     private static final long WARN_INTERVAL_NANOS =
             600_000_000_000L; // minimum interval between warnings about one host
 
@@ -62,6 +63,7 @@ final class DnsResolver {
             threads.execute(() -> {
                 List<Address> found;
                 try {
+                    if (hosts.size() >= MAX_HOSTS) hosts.clear();
                     HostState state = hosts.computeIfAbsent(host, ignored -> new HostState());
                     synchronized (state) {
                         found = addresses(host, state.lookups++, port);

@@ -1,6 +1,7 @@
 package dev.grapevine.testkit;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.SeedProvider;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -44,6 +46,7 @@ public final class SimulatedCluster implements AutoCloseable {
     private IntFunction<Grapevine.Builder> settings;
     private IntFunction<IpStack> ipStacks = index -> IpStack.IPV4;
     private boolean seedsByName;
+    private Optional<SeedProvider> seedProvider = Optional.empty();
 
     SimulatedCluster(int size, long seed, IntFunction<Grapevine.Builder> settings, Set<Integer> without) {
         this(size, new VirtualNetwork(seed, without), settings);
@@ -160,6 +163,12 @@ public final class SimulatedCluster implements AutoCloseable {
         settings(settings);
     }
 
+    /** Restarts all nodes with this provider instead of seeds. It is polled in virtual time, and must not block. */
+    public void seedProvider(SeedProvider provider) {
+        seedProvider = Optional.of(provider);
+        settings(settings);
+    }
+
     /**
      * Creates an instance of your application on every node, including nodes that start later.
      *
@@ -174,7 +183,8 @@ public final class SimulatedCluster implements AutoCloseable {
 
     private Grapevine boot(int index) {
         Grapevine.Builder builder = settings.apply(index);
-        for (int i = 0, left = SEEDS; i < hosts.size() && left > 0; i++) {
+        seedProvider.ifPresent(builder::seedProvider);
+        for (int i = 0, left = seedProvider.isPresent() ? 0 : SEEDS; i < hosts.size() && left > 0; i++) {
             if (i == index) continue;
             if (seedsByName) builder.seeds(hostName(i));
             else for (Address address : hosts.get(i).addresses()) builder.seeds(address.toString());

@@ -1,0 +1,161 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The seeds that seed providers currently list. Unlike configured seeds they come and go, and there may be thousands.
+ * So they share one timer, and each round contacts a random few of those that have no known live member. That also
+ * merges clusters that formed separately.
+ */
+final class ProvidedSeeds {
+    private static final int SMALL_CLUSTER = 16; // up to this size every member may contact a new seed at once
+
+    private final MembershipContext context;
+    private final Map<SeedName, List<Address>> seeds = new LinkedHashMap<>(); // a name has none until it resolves
+    private final Set<Address> listed = new HashSet<>(); // these three are never iterated in order
+    private final Set<Address> ownAddresses = new HashSet<>();
+    private final Set<Address> responded = new HashSet<>(); // only with a partial view
+    private boolean isInUse;
+    private boolean isComplete; // every provider has answered
+    private boolean wasAccountedFor; // at some time, every seed was a live member or this node
+    private long awaitUntilNanos = Long.MIN_VALUE;
+    private int attempts;
+
+    ProvidedSeeds(MembershipContext context) {
+        this.context = context;
+    }
+
+    /** Replaces the list. */
+    void set(List<SeedName> names, boolean complete, long coldStartTimeoutNanos, boolean hasJoined) {
+        noteIfAccountedFor();
+        if (!isInUse || complete && !isComplete && !hasJoined)
+            awaitUntilNanos = context.nowNanos + Math.clamp(coldStartTimeoutNanos, 0, Long.MAX_VALUE / 4);
+        isInUse = true;
+        isComplete = complete;
+        seeds.keySet().retainAll(new HashSet<>(names));
+        boolean hasNewSeed = false;
+        for (SeedName name : names)
+            if (seeds.putIfAbsent(name, name.literal()) == null) hasNewSeed |= isUnjoined(name.literal());
+        index();
+        // A newcomer finds a large cluster by itself, and must not be contacted by all its members.
+        boolean isUrgent = hasNewSeed && context.table.live() <= (context.settings.partialView() ? 1 : SMALL_CLUSTER);
+        if (isUrgent) attempts = 0;
+        if (isUrgent || !context.timers.isSet(new Timer.ProvidedSeedsDue()))
+            context.timers.set(new Timer.ProvidedSeedsDue(), context.nowNanos);
+    }
+
+    private void index() {
+        listed.clear();
+        seeds.values().forEach(listed::addAll);
+        ownAddresses.retainAll(listed);
+        responded.retainAll(listed);
+    }
+
+    // Whoever is listed later is a newcomer, for which a running node must not wait.
+    private void noteIfAccountedFor() {
+        wasAccountedFor |= isInUse && !isSilent();
+    }
+
+    boolean isInUse() {
+        return isInUse;
+    }
+
+    boolean contains(Address address) {
+        return listed.contains(address);
+    }
+
+    /** Returns whether the list may hide a cluster. An empty one does: it does not even know of this node. */
+    boolean isSilent() {
+        if (!isInUse || wasAccountedFor) return false;
+        return !isComplete || seeds.isEmpty() || seeds.values().stream().anyMatch(this::isUnjoined);
+    }
+
+    /** A provider that has never answered is no evidence of a cold start, so a lone node waits for it indefinitely. */
+    boolean isAwaited(long nowNanos, boolean hasJoined) {
+        return (nowNanos < awaitUntilNanos || !isComplete && !hasJoined) && isSilent();
+    }
+
+    void onPause(long pauseNanos) {
+        if (context.nowNanos - pauseNanos < awaitUntilNanos) awaitUntilNanos += pauseNanos;
+    }
+
+    void reachedSelf(Address from) {
+        for (Address address : listed) if (SeedList.mayBeSourceOf(from, address)) ownAddresses.add(address);
+    }
+
+    void onPacketFrom(Address address) {
+        if (listed.contains(address)) responded.add(address);
+    }
+
+    void retryAll() {
+        if (!isInUse) return;
+        responded.clear();
+        context.timers.set(
+                new Timer.ProvidedSeedsDue(), context.nowNanos + context.jittered(context.settings.seedRetryNanos()));
+    }
+
+    void onRetryDue() {
+        noteIfAccountedFor();
+        List<SeedName> unjoined = new ArrayList<>();
+        List<SeedName> joinedNames = new ArrayList<>(); // they may have further addresses by now
+        seeds.forEach((name, addresses) -> {
+            if (isUnjoined(addresses)) unjoined.add(name);
+            else if (name.needsResolving()) joinedNames.add(name);
+        });
+        List<SeedName> chosen = sample(unjoined, maxContacts());
+        chosen.addAll(sample(joinedNames, maxContacts() - chosen.size()));
+        for (SeedName name : chosen) {
+            if (name.needsResolving()) context.effects.add(new Membership.Effect.Resolve(name.host(), name.port()));
+            else contact(name.literal());
+        }
+        boolean isStarting = context.nowNanos < awaitUntilNanos && isSilent();
+        context.timers.set(
+                new Timer.ProvidedSeedsDue(),
+                context.nowNanos + SeedList.retryDelayNanos(context, attempts++, isStarting));
+    }
+
+    void onResolved(String host, int port, List<Address> sorted) {
+        SeedName name = new SeedName(host, port, List.of());
+        if (!seeds.containsKey(name)) return;
+        noteIfAccountedFor();
+        if (!sorted.equals(seeds.put(name, sorted))) index();
+        contact(sorted);
+    }
+
+    private void contact(List<Address> addresses) {
+        List<Address> unjoined = new ArrayList<>(addresses);
+        unjoined.removeIf(this::isJoined);
+        for (Address address : sample(unjoined, maxContacts()))
+            context.view().contactSeed(address, attempts >= SeedList.FAST_ATTEMPTS);
+    }
+
+    // With a partial view most members are unknown, and each join displaces a neighbor.
+    private int maxContacts() {
+        return context.settings.partialView() && context.table.live() > 1 ? 1 : SeedList.MAX_CONTACTS;
+    }
+
+    /** Removes and returns up to {@code limit} random elements. */
+    private <T> List<T> sample(List<T> from, int limit) {
+        List<T> chosen = new ArrayList<>();
+        while (chosen.size() < limit && !from.isEmpty()) chosen.add(from.remove(context.random.nextInt(from.size())));
+        return chosen;
+    }
+
+    private boolean isUnjoined(List<Address> addresses) {
+        return addresses.isEmpty() || !addresses.stream().allMatch(this::isJoined);
+    }
+
+    private boolean isJoined(Address address) {
+        if (context.self.member.hasAddress(address) || ownAddresses.contains(address) || responded.contains(address))
+            return true;
+        Member member = context.table.addresses.memberAt(address);
+        return member != null && member.isLive();
+    }
+}

@@ -1,0 +1,124 @@
+package dev.grapevine;
+
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.swim.MemberCommand.ProvideSeeds;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.helpers.NOPLogger;
+
+/** Runs a node's seed providers, and gives the machine the union of their answers. Thread-safe. */
+final class SeedDiscovery implements SeedPoller.Host {
+    private static final long DEREGISTER_TIMEOUT_SECONDS = 2;
+
+    private final String cluster;
+    private final String name;
+    private final long coldStartTimeoutNanos;
+    private final boolean isSimulated;
+    private final boolean needsPorts;
+    private final NodeMachine machine;
+    private final Driver driver;
+    private final EventRouter router;
+    private final Logger log;
+    private final List<SeedPoller> pollers;
+    private final AtomicBoolean isStarted = new AtomicBoolean();
+    private @Nullable ProvideSeeds submitted; // guarded by this
+
+    SeedDiscovery(NodeConfig config, boolean isSimulated, NodeMachine machine, Driver driver, EventRouter router) {
+        this.cluster = config.cluster;
+        this.name = config.name;
+        this.coldStartTimeoutNanos = TimeUnit.NANOSECONDS.convert(config.coldStartTimeout);
+        this.isSimulated = isSimulated;
+        this.needsPorts = config.bind.port() == 0 && !isSimulated;
+        this.machine = machine;
+        this.driver = driver;
+        this.router = router;
+        this.log = isSimulated ? NOPLogger.NOP_LOGGER : LoggerFactory.getLogger(Grapevine.class);
+        this.pollers = config.seedProviders.stream()
+                .map(provider -> new SeedPoller(provider, name, driver, this, log))
+                .toList();
+        if (!pollers.isEmpty()) onAnswer(); // from now on the node does not look like one without seeds
+    }
+
+    /** Starts polling. Idempotent. */
+    void start() {
+        if (isStarted.getAndSet(true)) return;
+        for (SeedPoller poller : pollers) driver.executor().execute(poller::poll);
+    }
+
+    /** Describes what is wrong with the providers; empty if nothing is. Does not block. */
+    String problems() {
+        return String.join(
+                "; ",
+                pollers.stream()
+                        .map(SeedPoller::problem)
+                        .filter(Objects::nonNull)
+                        .toList());
+    }
+
+    /** Returns the {@link #problems} as an addition to an error message. */
+    String problemsInParentheses() {
+        String problems = problems();
+        return problems.isEmpty() ? "" : " (" + problems + ")";
+    }
+
+    /** Stops polling and deregisters the node. Blocks briefly. */
+    void deregister() {
+        if (pollers.isEmpty()) return;
+        CompletableFuture<Boolean> done = CompletableFuture.allOf(
+                        pollers.stream().map(SeedPoller::deregister).toArray(CompletableFuture<?>[]::new))
+                .thenApply(nothing -> true);
+        if (isSimulated) return;
+        if (!done.completeOnTimeout(false, DEREGISTER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join())
+            log.warn("{}: a seed provider did not deregister the node within {} s", name, DEREGISTER_TIMEOUT_SECONDS);
+    }
+
+    @Override
+    public synchronized void onAnswer() {
+        SortedSet<String> union = new TreeSet<>();
+        boolean isComplete = true;
+        for (SeedPoller poller : pollers) {
+            List<String> seeds = poller.seeds();
+            if (seeds == null) isComplete = false;
+            else union.addAll(seeds);
+        }
+        ProvideSeeds command = new ProvideSeeds(List.copyOf(union), isComplete, coldStartTimeoutNanos);
+        if (!command.equals(submitted)) driver.submit(() -> command, result -> {});
+        submitted = command;
+    }
+
+    @Override
+    public SeedProvider.Context context(Duration interval) {
+        return new SeedProvider.Context(
+                cluster, name, driver.read(() -> machine.membership().self().address()), interval);
+    }
+
+    @Override
+    public int liveMembers() {
+        return router.live();
+    }
+
+    @Override
+    public boolean needsPorts() {
+        return needsPorts;
+    }
+
+    // A platform thread: JDBC drivers and DNS lookups pin a virtual thread's carrier, which listeners need.
+    @Override
+    public @Nullable Thread spawn(Runnable task) {
+        if (!isSimulated)
+            return Thread.ofPlatform().daemon().name(name + "-seed-provider").start(task);
+        task.run();
+        return null;
+    }
+}

@@ -1,0 +1,199 @@
+package dev.grapevine;
+
+import dev.grapevine.SeedProvider.Context;
+import dev.grapevine.runtime.Driver;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Polls one {@link SeedProvider}, on the driver's clock. Thread-safe. */
+final class SeedPoller {
+    /** What a poller needs from its node. */
+    interface Host {
+        Context context(Duration interval);
+
+        int liveMembers();
+
+        /** Returns whether a seed must name its port, because the node's own is ephemeral. */
+        boolean needsPorts();
+
+        /** Runs a task that may block. Returns its thread; null in a simulation. */
+        @Nullable
+        Thread spawn(Runnable task);
+
+        void onAnswer();
+    }
+
+    private static final long TIMEOUT_SECONDS = 10;
+    private static final long FIRST_PAUSE_NANOS = 500_000_000;
+    private static final long WARN_INTERVAL_NANOS = 60_000_000_000L;
+    private static final int MAX_CALLS = 4; // including those that ignore their interrupt
+    private static final int MEMBERS_PER_INTERVAL = 10;
+    private static final int MAX_INTERVALS = 30;
+
+    private final SeedProvider provider;
+    private final String nodeName;
+    private final String description;
+    private final long intervalNanos;
+    private final Driver driver;
+    private final Host host;
+    private final Logger log;
+    private final List<CompletableFuture<Void>> calls = new ArrayList<>(); // guarded by this, like those below
+    private @Nullable Context lastContext;
+    private boolean isStopped;
+    private int polls;
+    private long nextWarningNanos = Long.MIN_VALUE;
+    private boolean hasWarned;
+    private volatile @Nullable List<String> seeds;
+    private volatile @Nullable String problem = "has not answered yet";
+
+    SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, Logger log) {
+        this.provider = provider;
+        this.nodeName = nodeName;
+        this.description = "the seed provider " + provider.toString().replaceFirst("\\$\\$Lambda.*", "");
+        this.intervalNanos =
+                Math.min(TimeUnit.NANOSECONDS.convert(provider.pollInterval()), Long.MAX_VALUE / (4 * MAX_INTERVALS));
+        this.driver = driver;
+        this.host = host;
+        this.log = log;
+    }
+
+    /** Returns the latest answer; null before the first. */
+    @Nullable
+    List<String> seeds() {
+        return seeds;
+    }
+
+    /** Describes what is wrong with the latest poll; null if nothing is. */
+    @Nullable
+    String problem() {
+        String text = problem;
+        return text == null ? null : description + " " + text;
+    }
+
+    void poll() {
+        int intervals = intervals();
+        Context context = host.context(Duration.ofNanos(intervals * intervalNanos));
+        CompletableFuture<List<String>> answer = driver.promise();
+        CompletableFuture<Void> returned = new CompletableFuture<>();
+        boolean mayCall;
+        synchronized (this) {
+            if (isStopped) return;
+            calls.removeIf(CompletableFuture::isDone);
+            mayCall = calls.size() < MAX_CALLS;
+            if (mayCall) calls.add(returned);
+            lastContext = context;
+        }
+        Thread thread = mayCall ? host.spawn(() -> call(context, answer, returned)) : null;
+        answer.copy()
+                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .whenCompleteAsync(
+                        (found, error) -> {
+                            // The copy wraps what the provider throws, so this is our own timeout.
+                            boolean isLate = error instanceof TimeoutException;
+                            if (isLate && thread != null) thread.interrupt();
+                            if (hasStopped()) return;
+                            pause(intervals, 1);
+                            if (isLate) report("did not answer within " + TIMEOUT_SECONDS + " s");
+                            else if (error != null) report("failed: " + describe(error.getCause()));
+                            else onAnswer(found);
+                        },
+                        driver.executor());
+    }
+
+    private void call(Context context, CompletableFuture<List<String>> answer, CompletableFuture<Void> returned) {
+        try {
+            answer.complete(List.copyOf(Objects.requireNonNull(provider.seeds(context), "it returned null")));
+        } catch (Throwable e) { // also a LinkageError, from a missing driver or library
+            answer.completeExceptionally(e);
+        } finally {
+            returned.complete(null);
+        }
+    }
+
+    private static String describe(@Nullable Throwable error) {
+        String text = String.valueOf(error);
+        Throwable cause = error == null ? null : error.getCause();
+        if (cause != null && !text.contains(String.valueOf(cause.getMessage()))) text += ", caused by " + cause;
+        return text.replaceAll("\\s*\\R\\s*", " ");
+    }
+
+    private void onAnswer(List<String> found) {
+        List<String> valid = new ArrayList<>();
+        IllegalArgumentException malformed = SeedParser.parseAll(found.toArray(String[]::new), valid);
+        String error = malformed == null ? null : malformed.getMessage();
+        if (host.needsPorts() && valid.removeIf(seed -> !SeedParser.hasPort(seed)))
+            error = "seed without a port, which it needs since this node binds an ephemeral port";
+        if (error == null || !valid.isEmpty()) {
+            seeds = valid;
+            host.onAnswer();
+        }
+        if (error != null) report("returned an unusable entry: " + error);
+        else report(valid.isEmpty() ? "lists no seeds" : null);
+    }
+
+    private synchronized void report(@Nullable String text) {
+        problem = text;
+        if (text == null) {
+            if (hasWarned) log.info("{}: {} works again", nodeName, description);
+            hasWarned = false;
+        } else if (driver.nowNanos() >= nextWarningNanos) {
+            nextWarningNanos = driver.nowNanos() + WARN_INTERVAL_NANOS;
+            hasWarned = true;
+            log.warn("{}: {} {}; retrying", nodeName, description, text);
+        }
+    }
+
+    private int intervals() {
+        return Math.clamp(Math.ceilDiv(host.liveMembers(), MEMBERS_PER_INTERVAL), 1, MAX_INTERVALS);
+    }
+
+    /** Waits one interval at a time, so that a node that loses its large cluster polls again soon. */
+    private void pause(int intervals, int elapsed) {
+        driver.<Void>promise()
+                .completeOnTimeout(null, nextPauseNanos(), TimeUnit.NANOSECONDS)
+                .thenRunAsync(
+                        () -> {
+                            if (hasStopped()) return;
+                            if (elapsed < Math.min(intervals, intervals())) pause(intervals, elapsed + 1);
+                            else poll();
+                        },
+                        driver.executor());
+    }
+
+    private synchronized long nextPauseNanos() {
+        long nanos = intervalNanos;
+        if (host.liveMembers() <= 1) nanos = Math.min(nanos, FIRST_PAUSE_NANOS << Math.min(polls++ / 2, 20));
+        // Jitter spreads the polls of nodes that start together. It comes from the name, so that simulations repeat.
+        return nanos - nanos / 1024 * (nodeName.hashCode() * 0x9E3779B9 >>> 24);
+    }
+
+    private synchronized boolean hasStopped() {
+        return isStopped || driver.closed().isDone();
+    }
+
+    /** Stops polling, and deregisters once no call can register the node again. The future never fails. */
+    synchronized CompletableFuture<Void> deregister() {
+        Context context = isStopped ? null : lastContext;
+        isStopped = true;
+        if (context == null) return CompletableFuture.completedFuture(null);
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> host.spawn(() -> {
+                    try {
+                        provider.deregister(context);
+                    } catch (Exception e) {
+                        log.warn("{}: {} failed to deregister the node: {}", nodeName, description, describe(e));
+                    } finally {
+                        done.complete(null);
+                    }
+                }));
+        return done;
+    }
+}

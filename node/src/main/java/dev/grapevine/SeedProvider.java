@@ -1,0 +1,76 @@
+package dev.grapevine;
+
+import dev.grapevine.core.Address;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Looks up seeds in an external registry; see {@link Grapevine.Builder#seedProvider}. The module {@code grapevine-seeds}
+ * has providers for DNS SRV records, the Kubernetes API and JDBC.
+ *
+ * <p>A node polls its providers for as long as it runs, each on a thread of its own, so they may block. A call that takes
+ * more than ten seconds is interrupted and counts as failed; the next one may start before it has returned. In the
+ * testkit, providers are called in virtual time and must not block. {@link Object#toString} names the provider in logs.
+ */
+@FunctionalInterface
+public interface SeedProvider {
+    /**
+     * The node that polls.
+     *
+     * @param address its advertised address, which may change
+     * @param interval the longest pause until its next poll; a registration should last a few times as long
+     */
+    record Context(String cluster, String name, Address address, Duration interval) {}
+
+    /**
+     * Returns the current seeds, in the format of {@link Grapevine.Builder#seeds}. They replace the previous answer. The list
+     * should include the node itself: one that finds only itself is ready at once, whereas after an empty list it waits for
+     * the {@link Grapevine.Builder#coldStartTimeout}.
+     *
+     * @throws Exception if the registry cannot be read; the node logs that, keeps the previous answer and retries
+     */
+    List<String> seeds(Context node) throws Exception;
+
+    /**
+     * Returns the pause between polls, {@code > 0}; the default is ten seconds. A node that is still alone starts with
+     * shorter pauses. Above ten members the pause grows with the cluster, up to 30 times, to spare the registry.
+     */
+    default Duration pollInterval() {
+        return Duration.ofSeconds(10);
+    }
+
+    /**
+     * Removes what {@link #seeds} has registered. Called once by {@link Grapevine#close}, which waits for it at most two
+     * seconds, and not after a crash.
+     *
+     * @param node as in the last poll
+     */
+    default void deregister(Context node) throws Exception {}
+
+    /** Returns a provider that differs from this one only in its {@link #pollInterval}. */
+    default SeedProvider withPollInterval(Duration interval) {
+        if (!interval.isPositive()) throw new IllegalArgumentException("pollInterval must be positive: " + interval);
+        SeedProvider original = this;
+        return new SeedProvider() {
+            @Override
+            public List<String> seeds(Context node) throws Exception {
+                return original.seeds(node);
+            }
+
+            @Override
+            public Duration pollInterval() {
+                return interval;
+            }
+
+            @Override
+            public void deregister(Context node) throws Exception {
+                original.deregister(node);
+            }
+
+            @Override
+            public String toString() {
+                return original.toString();
+            }
+        };
+    }
+}
