@@ -14,6 +14,8 @@
     <module>node</module>
     <module>sim</module>
     <module>testkit</module>
+    <module>integrations/caffeine</module>
+    <module>integrations/jackson</module>
     <module>integrations/micrometer</module>
     <module>integrations/spring-boot</module>
     <module>integrations/bom</module>
@@ -57,6 +59,8 @@
     <picocli.version>4.7.7</picocli.version>
     <h2.version>2.5.252</h2.version>
     <jackson.version>3.2.4</jackson.version>
+    <caffeine.version>3.3.1</caffeine.version>
+    <guava.version>33.7.2-jre</guava.version>
     <re2j.version>1.9</re2j.version>
     <lz4.version>1.14.1</lz4.version>
     <config.version>1.4.10</config.version>
@@ -127,6 +131,8 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cassandra</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bitcoin</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf-agent</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-caffeine</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
@@ -137,6 +143,8 @@
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
+      <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>${caffeine.version}</version></dependency>
+      <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><version>${guava.version}</version></dependency>
       <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId><version>${config.version}</version></dependency>
       <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
       <dependency><groupId>org.apache.spark</groupId><artifactId>spark-core_2.13</artifactId><version>${spark.version}</version></dependency>

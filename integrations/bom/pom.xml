@@ -19,6 +19,8 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-redis</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cassandra</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bitcoin</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-caffeine</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
     </dependencies>

@@ -77,6 +77,7 @@ public final class Grapevine implements AutoCloseable {
     private final TopicRegistry topics;
     private final ReplicatedState state;
     private final Rpc rpc;
+    private final DecodingFailures decodingFailures;
     private final RingRegistry rings;
     private final SeedDiscovery discovery;
     private final Object lock = new Object();
@@ -105,7 +106,9 @@ public final class Grapevine implements AutoCloseable {
         this.router = router;
         this.resources = resources;
         this.listeners = listeners;
-        this.state = new ReplicatedState(new Replica(name, driver, machine.state(), listeners), resources.store());
+        this.decodingFailures = new DecodingFailures(name, driver, listeners, this::members);
+        this.state = new ReplicatedState(
+                new Replica(name, driver, machine.state(), listeners), resources.store(), decodingFailures);
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
         this.rings = new RingRegistry(name, driver, resources.store());
         RpcDispatcher handlers =
@@ -115,7 +118,7 @@ public final class Grapevine implements AutoCloseable {
         this.gracefulLeave = new GracefulLeave(
                 name, driver, listeners, () -> rings.handOff().thenRun(topics::beforeDrain), config.drainTimeout);
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);
-        this.rpc = new Rpc(handlers, new OwnerRequests(driver, handlers, rings, this::snapshot));
+        this.rpc = new Rpc(handlers, new OwnerRequests(driver, handlers, rings, this::snapshot), decodingFailures);
         router.setInternalHandler(event -> {
             if (event instanceof RequestReceived received) handlers.onRequestReceived(received);
             else if (event instanceof InspectionRequested request) inspections.onRequest(request);
@@ -452,6 +455,19 @@ public final class Grapevine implements AutoCloseable {
         return new Topic(listeners, topics, name);
     }
 
+    /** Returns the topic with this name, with a codec for its messages. */
+    public <T> TypedTopic<T> topic(String name, Codec<T> codec) {
+        return new TypedTopic<>(topic(name), new CheckedCodec<>(codec, "topic", name, decodingFailures));
+    }
+
+    /**
+     * Adds a listener for the values that a {@link Codec} on this node rejects, called for each attempt to decode one.
+     * They are also counted in the metric {@code decoding_failures}, and logged at most every ten seconds.
+     */
+    public Subscription onDecodingFailure(Consumer<? super DecodingException> listener) {
+        return decodingFailures.listen(listener);
+    }
+
     /**
      * Returns a scatter-gather query to all members. Use the methods of {@link Query} to add a payload or a tag filter,
      * and to send it.
@@ -508,6 +524,7 @@ public final class Grapevine implements AutoCloseable {
     public Map<String, Long> metrics() {
         Map<String, Long> metrics = driver.metrics();
         listeners.addTo(metrics);
+        metrics.put("decoding_failures", decodingFailures.count());
         NodeMetrics.collectHealth(health(), metrics);
         return driver.read(() -> {
             NodeMetrics.collect(machine, metrics);

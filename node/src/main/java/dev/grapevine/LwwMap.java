@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -103,9 +104,18 @@ public final class LwwMap {
     }
 
     private Subscription listen(Predicate<String> keys, Consumer<? super Change> listener) {
+        return listenToEntries(keys, (change, entry) -> listener.accept(change));
+    }
+
+    @Nullable
+    Entry entry(String name) {
+        return replica.store().get(StateKey.shared(namespace, name));
+    }
+
+    Subscription listenToEntries(Predicate<String> keys, BiConsumer<Change, Entry> listener) {
         return replica.listen(namespace, keys, change -> {
             if (!isSame(change.before(), change.after()))
-                listener.accept(new Change(change.key().name(), change.after().latestValue()));
+                listener.accept(new Change(change.key().name(), change.after().latestValue()), change.after());
         });
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.Origin;
 import dev.grapevine.state.Sibling;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.VersionVector;
@@ -28,13 +29,20 @@ public final class MultiValueMap {
     /** The siblings of a key together with their causal context. Pass it to the write that is based on it. */
     public static final class Read {
         private final List<byte[]> values = new ArrayList<>();
+        private final List<Origin> origins = new ArrayList<>();
         private final VersionVector context;
 
         private Read(@Nullable Entry entry) {
             context = entry == null ? VersionVector.EMPTY : entry.context();
             if (entry != null)
-                for (Sibling sibling : entry.siblings())
+                for (Sibling sibling : entry.siblings()) {
                     values.add(sibling.value().bytes().clone());
+                    origins.add(sibling.origin());
+                }
+        }
+
+        Origin originOf(int index) {
+            return origins.get(index);
         }
 
         /** Returns the values: none if the key is absent, several after concurrent writes. */

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.util.Optional;
@@ -7,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated observed-remove set (OR-Set), a CRDT that any node may change. A remove covers only the adds that its
@@ -49,6 +51,11 @@ public final class ORSet {
     /** Removes an element. */
     public CompletableFuture<WriteResult> remove(String element) {
         return replica.write(() -> StateKey.shared(namespace, element), null, null, false);
+    }
+
+    @Nullable
+    Entry entry(String name) {
+        return replica.store().get(StateKey.shared(namespace, name));
     }
 
     /** Adds a listener for added and removed elements. If it falls behind, it gets the net change of each. */

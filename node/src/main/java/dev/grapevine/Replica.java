@@ -8,10 +8,12 @@ import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StateStore;
 import dev.grapevine.state.VersionVector;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -75,6 +77,16 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** Writes all values, and returns the last write once all have succeeded. */
+    CompletableFuture<WriteResult> writeAll(
+            Map<String, byte[]> values, BiFunction<String, byte[], CompletableFuture<WriteResult>> put) {
+        CompletableFuture<WriteResult> all = driver.promise();
+        all.complete(new WriteResult(null, driver));
+        for (Map.Entry<String, byte[]> entry : values.entrySet())
+            all = all.thenCombine(put.apply(entry.getKey(), entry.getValue()), (earlier, later) -> later);
+        return all;
     }
 
     CompletableFuture<WriteResult> update(StateCommand.Update update) {

@@ -31,8 +31,10 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicatedState {
     private final Replica replica;
     private final @Nullable NodeStore store;
+    private final DecodingFailures failures;
 
-    ReplicatedState(Replica replica, @Nullable NodeStore store) {
+    ReplicatedState(Replica replica, @Nullable NodeStore store, DecodingFailures failures) {
+        this.failures = failures;
         this.replica = replica;
         this.store = store;
     }
@@ -42,14 +44,30 @@ public final class ReplicatedState {
         return new NodeState(replica);
     }
 
+    /** Returns the keys of the per-node state that have this prefix, which may be empty, with a codec for their values. */
+    public <V> TypedNodeState<V> nodeState(String prefix, Codec<V> codec) {
+        return new TypedNodeState<>(
+                replica, prefix, new CheckedCodec<>(codec, "node state", replica.owner(), failures));
+    }
+
     /** Returns the last-writer-wins map with this name. */
     public LwwMap lwwMap(String name) {
         return new LwwMap(replica, name);
     }
 
+    /** Returns the last-writer-wins map with this name, with a codec for its values. */
+    public <V> TypedMap<V> lwwMap(String name, Codec<V> codec) {
+        return new TypedMap<>(replica, lwwMap(name), new CheckedCodec<>(codec, "map", name, failures));
+    }
+
     /** Returns the map with this name that keeps concurrent writes as siblings. */
     public MultiValueMap multiValueMap(String name) {
         return new MultiValueMap(replica, name);
+    }
+
+    /** Returns the multi-value map with this name, with a codec for its values. */
+    public <V> TypedMultiValueMap<V> multiValueMap(String name, Codec<V> codec) {
+        return new TypedMultiValueMap<>(replica, multiValueMap(name), new CheckedCodec<>(codec, "map", name, failures));
     }
 
     /** Returns the PN-counter with this name. */
@@ -60,6 +78,11 @@ public final class ReplicatedState {
     /** Returns the observed-remove set with this name. */
     public ORSet set(String name) {
         return new ORSet(replica, name);
+    }
+
+    /** Returns the observed-remove set with this name, with a codec for its elements. */
+    public <E> TypedSet<E> set(String name, Codec<E> codec) {
+        return new TypedSet<>(set(name), new CheckedCodec<>(codec, "set", name, failures));
     }
 
     /** Returns the convergence and size of this node's replica. */

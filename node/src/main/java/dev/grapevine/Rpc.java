@@ -23,10 +23,21 @@ public final class Rpc {
 
     private final RpcDispatcher dispatcher;
     private final OwnerRequests ownerRequests;
+    private final DecodingFailures failures;
 
-    Rpc(RpcDispatcher dispatcher, OwnerRequests ownerRequests) {
+    Rpc(RpcDispatcher dispatcher, OwnerRequests ownerRequests, DecodingFailures failures) {
+        this.failures = failures;
         this.dispatcher = dispatcher;
         this.ownerRequests = ownerRequests;
+    }
+
+    /** Returns the handler name with codecs for its requests and responses, to serve or to call it. */
+    public <Q, R> RpcMethod<Q, R> method(String name, Codec<Q> requests, Codec<R> responses) {
+        return new RpcMethod<>(
+                this,
+                name,
+                new CheckedCodec<>(requests, "RPC request", name, failures),
+                new CheckedCodec<>(responses, "RPC response", name, failures));
     }
 
     /**

@@ -1,19 +1,22 @@
 package dev.grapevine;
 
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.state.LocalWrite;
 import dev.grapevine.state.ReplicationProgress;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A write that was applied to the local replica. It replicates asynchronously; use this object to wait for that. */
 public final class WriteResult {
-    private final dev.grapevine.state.LocalWrite update;
+    private final @Nullable LocalWrite update; // null after a putAll of no keys
     private final Driver driver;
 
-    WriteResult(dev.grapevine.state.LocalWrite update, Driver driver) {
+    WriteResult(@Nullable LocalWrite update, Driver driver) {
         this.update = update;
         this.driver = driver;
     }
@@ -71,6 +74,7 @@ public final class WriteResult {
     }
 
     private CompletableFuture<ReplicationResult> whenReplicated(int members, Duration timeout) {
+        if (update == null) return CompletableFuture.completedFuture(new ReplicationResult(List.of(), 0, false));
         long timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
         return driver.command(new StateCommand.AwaitReplication(update, members, timeoutNanos))
                 .thenApply(result -> {
@@ -83,6 +87,7 @@ public final class WriteResult {
     /** Returns the key and version of the write. */
     @Override
     public String toString() {
+        if (update == null) return "no write";
         StateKey key = update.key();
         String collection = key.isShared() ? key.namespace().substring(1) : key.owner(); // without the type prefix
         return collection + "/" + key.name().replace('\0', '#') + ":" + update.version();

@@ -24,6 +24,7 @@ final class Descriptions {
             case "tcp_bytes_out" -> "TCP payload bytes sent";
             case "inputs" -> "Packets, commands, ticks and other inputs that this node handled";
             case "events" -> "Events that this node queued for its listeners";
+            case "decoding_failures" -> "Values that a codec of the application could not decode";
             case "events_lost" -> "Events that this node dropped because its listeners were too slow";
             case "commands_rejected" -> "Commands rejected because the command queue was full";
             case "pauses" -> "Process pauses detected";

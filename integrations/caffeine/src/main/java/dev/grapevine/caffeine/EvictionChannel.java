@@ -1,0 +1,85 @@
+package dev.grapevine.caffeine;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.NodeState;
+import dev.grapevine.Subscription;
+import dev.grapevine.Topic;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.Status;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/** Broadcasts the evictions of one cache, and notices when this node may have missed some. Thread-safe. */
+final class EvictionChannel implements AutoCloseable {
+    private final Grapevine node;
+    private final Topic topic;
+    private final Consumer<String> evict;
+    private final List<Subscription> subscriptions;
+    private final Set<String> heardFromStart = ConcurrentHashMap.newKeySet(); // members whose first eviction arrived
+    private final AtomicBoolean hasUnsent = new AtomicBoolean();
+
+    /** @param evict gets the {@linkplain KeyIds ID} of each key that another member evicts; {@link KeyIds#ANY} for all */
+    EvictionChannel(Grapevine node, String cacheName, Consumer<String> evict) {
+        this.node = node;
+        this.topic = node.topic("grapevine.cache." + cacheName);
+        this.evict = evict;
+        this.subscriptions = List.of(
+                topic.subscribe(this::onMessage),
+                topic.onLost(loss -> evict.accept(KeyIds.ANY)),
+                node.onMember(this::onMember),
+                node.state().nodeState().listenToKey(topic.name(), this::onHasEvicted));
+    }
+
+    /** Sends an eviction. If the node rejects it, the next one that it accepts is followed by one of all keys. */
+    CompletableFuture<Topic.Publication> publish(String id) {
+        return topic.publish(id).whenComplete((publication, failure) -> {
+            if (publication == null) hasUnsent.set(true);
+            else if (hasUnsent.getAndSet(false)) publish(KeyIds.ANY);
+            if (publication != null && publication.sequence() == 1) announceFirst(publication);
+        });
+    }
+
+    /**
+     * Notes in the node state that this process has evicted something. Members that were in another cluster then, and
+     * therefore report neither a loss nor a return, learn from it that they have missed evictions.
+     */
+    private void announceFirst(Topic.Publication first) {
+        first.deliveredToAll()
+                .whenComplete((delivery, failure) -> node.state().nodeState().put(topic.name(), ""));
+    }
+
+    private void onMessage(Topic.Message message) {
+        if (message.origin().equals(node.name())) return;
+        if (message.sequence() == 1) heardFromStart.add(message.origin());
+        evict.accept(message.asString());
+    }
+
+    private void onHasEvicted(NodeState.Change change) {
+        if (change.bytes() == null || change.owner().equals(node.name())) return;
+        if (!heardFromStart.remove(change.owner())) evict.accept(KeyIds.ANY);
+    }
+
+    private void onMember(MemberChanged change) {
+        Member before = change.before();
+        boolean mayHaveMissed = switch (change.kind()) {
+            case FAILED, RESTARTED -> true; // its last evictions may have reached nobody
+            case RETURNED ->
+                before == null
+                        || before.status() != Status.LEFT
+                        || before.generation() == change.member().generation();
+            case JOINED, UPDATED, SUSPECTED, REFUTED, LEFT, REAPED -> false;
+        };
+        if (!change.member().isLive()) heardFromStart.remove(change.member().name());
+        if (mayHaveMissed) evict.accept(KeyIds.ANY);
+    }
+
+    @Override
+    public void close() {
+        subscriptions.forEach(Subscription::close);
+    }
+}

@@ -1,0 +1,5 @@
+/** Cluster-wide invalidation of local Caffeine caches. */
+@NullMarked
+package dev.grapevine.caffeine;
+
+import org.jspecify.annotations.NullMarked;

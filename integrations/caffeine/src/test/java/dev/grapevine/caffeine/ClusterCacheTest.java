@@ -1,0 +1,167 @@
+package dev.grapevine.caffeine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.grapevine.Grapevine;
+import dev.grapevine.testkit.Fault;
+import dev.grapevine.testkit.SimulatedCluster;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ClusterCacheTest {
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    record Price(String product, List<Long> regions, TimeUnit unit) {}
+
+    @AutoClose
+    private final SimulatedCluster cluster = SimulatedCluster.of(3, 1);
+
+    private final List<ClusterCache<Object, String>> caches = new ArrayList<>();
+
+    private static ClusterCache<Object, String> cacheOn(Grapevine node) {
+        return ClusterCache.of(
+                node, "c", Caffeine.newBuilder().executor(Runnable::run).build());
+    }
+
+    @BeforeEach
+    void join() {
+        cluster.awaitJoined();
+        for (Grapevine node : cluster.nodes()) caches.add(cacheOn(node));
+    }
+
+    private void load(Object... keys) {
+        for (ClusterCache<Object, String> cache : caches) for (Object key : keys) cache.get(key, missing -> "old");
+    }
+
+    private List<@Nullable String> cached(Object key) {
+        return caches.stream().map(cache -> cache.getIfPresent(key)).toList();
+    }
+
+    static List<Object> keys() {
+        return List.of(
+                "text",
+                7L,
+                7,
+                new UUID(1, 2),
+                BigDecimal.TEN,
+                Instant.EPOCH,
+                new Price("a", List.of(1L), TimeUnit.DAYS));
+    }
+
+    @ParameterizedTest
+    @MethodSource("keys")
+    void anEvictionReachesAllMembersAndNoOtherKey(Object key) {
+        Price other = new Price("a", List.of(2L), TimeUnit.DAYS);
+        load(key, "other", other);
+        caches.get(0).invalidate(key);
+        cluster.runFor(Duration.ofMillis(20));
+        assertThat(cached(key)).containsOnlyNulls();
+        cluster.runFor(Duration.ofMinutes(1));
+        assertThat(cached("other")).containsOnly("old");
+        assertThat(cached(other)).containsOnly("old");
+    }
+
+    @Test
+    void aKeyThatOthersCannotIdentifyClearsTheirCaches() {
+        load(Set.of(1, 2), "other");
+        caches.get(0).invalidate(Set.of(2, 1));
+        cluster.runFor(SECOND);
+        assertThat(cached(Set.of(1, 2))).containsOnlyNulls();
+        assertThat(cached("other")).containsExactly("old", null, null);
+    }
+
+    @Test
+    void aLoadThatRacesWithAnEvictionLeavesNoStaleEntry() {
+        for (int evicting = 0; evicting < 2; evicting++)
+            for (Object key : keys()) {
+                ClusterCache<Object, String> writer = caches.get(evicting);
+                caches.get(0).get(key, missing -> {
+                    writer.invalidate(key);
+                    cluster.runFor(SECOND);
+                    // A call after the eviction does not share the load that began before it.
+                    assertThat(caches.get(0).get(key, again -> "new")).isEqualTo("new");
+                    return "old";
+                });
+                assertThat(caches.get(0).getIfPresent(key)).isEqualTo("new");
+                caches.get(0).invalidate(key);
+            }
+    }
+
+    @Test
+    void anUpdateIsKeptOnlyIfNoOtherFollowedIt() {
+        load("k");
+        long first = caches.get(0).stamp();
+        caches.get(1).update("k", "second", caches.get(1).stamp());
+        cluster.runFor(SECOND);
+        assertThat(cached("k")).containsExactly(null, "second", null);
+        caches.get(0).update("k", "first", first);
+        cluster.runFor(SECOND);
+        assertThat(cached("k")).containsOnlyNulls();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30, 600})
+    void aPartitionLeavesNothingStale(int seconds) {
+        Fault partition = cluster.partition(2);
+        cluster.runFor(Duration.ofSeconds(seconds).dividedBy(2));
+        load("k");
+        caches.get(0).invalidate("k");
+        cluster.runFor(Duration.ofSeconds(seconds).dividedBy(2));
+        partition.heal();
+        cluster.awaitJoined();
+        cluster.eventually(
+                "the eviction", Duration.ofSeconds(3), () -> caches.get(2).getIfPresent("k") == null);
+    }
+
+    @Test
+    void anEvictionIsNotLostWithItsPublisher() {
+        load("k");
+        cluster.partition(0);
+        caches.get(0).invalidate("k");
+        cluster.crash(0);
+        cluster.eventually(
+                "the eviction", Duration.ofSeconds(10), () -> caches.get(1).getIfPresent("k") == null);
+    }
+
+    @Test
+    void membersThatMeetLateClearWhatTheyCachedBefore() {
+        try (SimulatedCluster islands = SimulatedCluster.of(2, 1)) {
+            Fault partition = islands.partition(1);
+            ClusterCache<Object, String> reader = cacheOn(islands.node(1));
+            reader.get("k", missing -> "old");
+            cacheOn(islands.node(0)).invalidate("k");
+            islands.runFor(Duration.ofMinutes(10));
+            partition.heal();
+            islands.awaitJoined();
+            islands.eventually("the eviction", Duration.ofSeconds(5), () -> reader.getIfPresent("k") == null);
+        }
+    }
+
+    @Test
+    void aRollingRestartClearsNobodyElse() {
+        caches.get(2).invalidate("other");
+        load("k");
+        cluster.runFor(SECOND);
+        cluster.node(2).close();
+        cluster.runFor(SECOND);
+        ClusterCache<Object, String> restarted = cacheOn(cluster.start(2));
+        cluster.awaitJoined();
+        restarted.invalidate("other");
+        cluster.runFor(Duration.ofMinutes(1));
+        assertThat(cached("k").subList(0, 2)).containsOnly("old");
+    }
+}

@@ -1,0 +1,5 @@
+/** A JSON codec for typed values. */
+@NullMarked
+package dev.grapevine.jackson;
+
+import org.jspecify.annotations.NullMarked;
