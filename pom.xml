@@ -55,6 +55,7 @@
     <junit.version>6.1.3</junit.version>
     <micrometer.version>1.18.0</micrometer.version>
     <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-cloud.version>5.1.0</spring-cloud.version> <!-- of Spring Cloud Commons -->
     <assertj.version>3.27.6</assertj.version>
     <picocli.version>4.7.7</picocli.version>
     <h2.version>2.5.252</h2.version>

@@ -13,6 +13,10 @@ module dev.grapevine.spring {
     requires static spring.boot.actuator;
     requires static spring.boot.actuator.autoconfigure;
     requires static spring.boot.health;
+    requires static spring.cloud.commons;
+    requires static spring.cloud.loadbalancer;
+    requires static reactor.core;
+    requires static org.reactivestreams;
 
     exports dev.grapevine.spring;
 

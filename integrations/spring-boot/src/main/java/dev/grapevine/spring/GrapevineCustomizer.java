@@ -2,7 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 
-/** Customizes node settings that have no property. Every bean of this type is called before the node starts. */
+/** Sets node settings in code. Every bean of this type is called before the node starts. */
 @FunctionalInterface
 public interface GrapevineCustomizer {
     /** @param builder already configured from {@link GrapevineProperties} */

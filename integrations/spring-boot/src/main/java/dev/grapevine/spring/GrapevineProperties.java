@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
@@ -10,16 +11,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.unit.DataSize;
 
 /**
- * The {@code grapevine.*} configuration properties. Use a {@link GrapevineCustomizer} for other settings.
+ * The {@code grapevine.*} configuration properties. Each setting of {@link dev.grapevine.Grapevine.Builder} has one of
+ * the same name; null stands for the builder's default.
  *
  * @param enabled whether to start a node
  * @param name node name, unique in the cluster. Defaults to the application name, the host name and, without a data
  *     directory, a random suffix
  * @param service service name under which the application is registered while it is ready. Defaults to the application
  *     name; empty disables registration
- * @param cluster cluster name; nodes ignore other clusters. Defaults to the application name
+ * @param cluster cluster name; nodes ignore other clusters. Defaults to the application name, and must be set for
+ *     discovery with Spring Cloud
  * @param profile timing profile for the kind of network
  * @param bind bind address, such as 0.0.0.0:7946
  * @param advertise address advertised to other members, if it differs from the bind address
@@ -36,13 +40,28 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     keeps waiting
  * @param coldStartTimeout how long seeds may stay silent before the node assumes that it is the first; defaults to 20 seconds
  * @param drainTimeout how long shutdown waits for other members to confirm acknowledged writes; defaults to 20 seconds
+ * @param probeInterval interval between the failure detector's probes; defaults to that of the profile
+ * @param suspicionTimeout how long a suspect has to refute, in a cluster of ten; defaults to that of the profile
+ * @param phiAccrual threshold of the phi accrual failure detector, typically 8; off by default
+ * @param partialView whether to keep a partial view instead of the full member list
+ * @param fsyncInterval longest delay between a write and its fsync; defaults to one second
+ * @param gossipMode how rumors are exchanged; defaults to push-pull
+ * @param fanout number of peers in each rumor round, 1 to 32; defaults to 1
+ * @param gossipInterval interval between rumor rounds; defaults to that of the profile
+ * @param executor name of the Executor bean that runs listeners; defaults to virtual threads
+ * @param heapBytes heap size that queues and buffers are sized for; defaults to the maximum heap
+ * @param topicBufferBytes memory for topic messages that are retained for retransmission, at least 2MB
+ * @param stateBytesPerSecond bandwidth limit of state replication, at least 1KB; none by default
+ * @param disableInspection whether to reject the requests of tools such as "grapevine members"
+ * @param record directory in which to record the node's inputs for "grapevine replay"
+ * @param recordMaxBytes size limit of the recording, at least 1MB; defaults to 64MB
  * @param joinInTests whether the node uses its seeds and bind address in Spring Boot tests too
  */
 @ConfigurationProperties("grapevine")
 public record GrapevineProperties(
         @DefaultValue("true") boolean enabled,
         @Nullable String name,
-        @DefaultValue("${spring.application.name:}") String service,
+        @Nullable String service,
         @Nullable String cluster,
         @DefaultValue("lan") Profile profile,
         @DefaultValue("127.0.0.1:0") String bind,
@@ -59,4 +78,19 @@ public record GrapevineProperties(
         @DefaultValue("30s") Duration initialSyncTimeout,
         @Nullable Duration coldStartTimeout,
         @Nullable Duration drainTimeout,
+        @Nullable Duration probeInterval,
+        @Nullable Duration suspicionTimeout,
+        @Nullable Double phiAccrual,
+        boolean partialView,
+        @Nullable Duration fsyncInterval,
+        @Nullable GossipMode gossipMode,
+        @Nullable Integer fanout,
+        @Nullable Duration gossipInterval,
+        @Nullable String executor,
+        @Nullable DataSize heapBytes,
+        @Nullable DataSize topicBufferBytes,
+        @Nullable DataSize stateBytesPerSecond,
+        boolean disableInspection,
+        @Nullable Path record,
+        @Nullable DataSize recordMaxBytes,
         boolean joinInTests) {}

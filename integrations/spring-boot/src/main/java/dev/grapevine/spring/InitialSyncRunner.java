@@ -21,6 +21,8 @@ final class InitialSyncRunner implements ApplicationRunner, Ordered {
     private final Duration timeout;
 
     InitialSyncRunner(Grapevine node, Duration timeout) {
+        if (!timeout.isPositive())
+            throw new InvalidPropertyException("grapevine.initial-sync-timeout", "must be positive");
         this.node = node;
         this.timeout = timeout;
     }

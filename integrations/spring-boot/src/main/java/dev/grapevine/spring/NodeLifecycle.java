@@ -30,6 +30,12 @@ final class NodeLifecycle implements SmartLifecycle {
         return !node.isClosed();
     }
 
+    /** The test framework pauses a cached context and restarts it later, but a closed node stays closed. */
+    @Override
+    public boolean isPauseable() {
+        return false;
+    }
+
     @Override
     public int getPhase() {
         return AFTER_THE_WEB_SERVER;

@@ -2,44 +2,200 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
+import dev.grapevine.WriteResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationListener;
-import org.springframework.core.env.Environment;
+import org.springframework.context.SmartLifecycle;
 
 /**
- * Registers the application as a service while it is ready, so that others can find it with {@code
- * node.services().healthy(name)} or through an agent's DNS.
+ * Registers the application as a service while it is ready, with its health, so that others can find it. At shutdown it
+ * deregisters while the web server still accepts requests, and waits until the clients know.
  */
-final class ServiceRegistrar implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>> {
-    private final Grapevine node;
-    private final String name;
-    private final Environment environment;
-    private volatile boolean ready;
+final class ServiceRegistrar
+        implements ApplicationListener<AvailabilityChangeEvent<?>>, SmartLifecycle, DisposableBean {
+    private static final Logger LOG = LoggerFactory.getLogger(ServiceRegistrar.class);
 
-    /** @param name the service name; empty to disable registration */
-    ServiceRegistrar(Grapevine node, String name, Environment environment) {
+    /** Longer than it takes to detect a failure, so that a member that has just crashed does not use it up. */
+    private static final Duration REPLICATION_TIMEOUT = Duration.ofSeconds(10);
+
+    private final Grapevine node;
+    private final LocalService local;
+    private final RegistrationProperties properties;
+    private final Supplier<String> health;
+    private final ScheduledExecutorService checker = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("grapevine-health-check").factory());
+    private final List<Runnable> registrationListeners = new CopyOnWriteArrayList<>();
+
+    // Guarded by this.
+    private boolean isWanted;
+    private boolean isReady;
+    private boolean isBroken;
+    private boolean isRunning;
+    private boolean isStopped;
+    private boolean wasRegistered;
+    private String status = StatusCheck.UP;
+    private @Nullable String healthStatus; // null until it has been checked since the application became ready
+    private @Nullable Service registered;
+
+    /** @param health returns the application's health status; may block */
+    ServiceRegistrar(Grapevine node, LocalService local, RegistrationProperties properties, Supplier<String> health) {
         this.node = node;
-        this.name = name;
-        this.environment = environment;
-        node.services().listen(changed -> deregisterUnlessReady());
-        deregisterUnlessReady();
+        this.local = local;
+        this.properties = properties;
+        this.health = properties.healthCheckInterval().isZero() ? () -> StatusCheck.UP : health;
+        this.isWanted = local.isAutoRegistered();
+        node.services().listen(changed -> removeRestored());
+        removeRestored();
+    }
+
+    LocalService local() {
+        return local;
     }
 
     /** After a crash, the old registration may come back from disk or from peers before the application is ready. */
-    private void deregisterUnlessReady() {
-        if (!ready
+    private synchronized void removeRestored() {
+        if (local.isAutoRegistered()
+                && !wasRegistered
                 && node.services().of(node.name()).stream()
-                        .anyMatch(service -> service.id().equals(name)))
-            node.services().deregister(name);
+                        .anyMatch(service -> service.id().equals(local.name())))
+            node.services().deregister(local.name());
+    }
+
+    /** Adds a listener that is called whenever the application goes from unregistered to registered. */
+    void onRegistered(Runnable listener) {
+        registrationListeners.add(listener);
+    }
+
+    /** Sets whether the application is registered while it is ready. */
+    synchronized void setWanted(boolean wanted) {
+        isWanted = wanted;
+        publish();
+    }
+
+    /** Sets a status that an operator chose; see {@link StatusCheck}. */
+    synchronized void setStatus(String status) {
+        this.status = status;
+        publish();
+    }
+
+    synchronized String status() {
+        if (registered == null) return StatusCheck.DOWN;
+        return StatusCheck.statusOf(registered);
     }
 
     @Override
-    public void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> change) {
-        Integer port = environment.getProperty("local.server.port", Integer.class); // set by the web server
-        if (name.isEmpty() || port == null || node.isClosed()) return;
-        ready = change.getState() == ReadinessState.ACCEPTING_TRAFFIC;
-        if (ready) node.services().register(Service.named(name).port(port));
-        else node.services().deregister(name);
+    public synchronized void onApplicationEvent(AvailabilityChangeEvent<?> change) {
+        if (change.getState() instanceof ReadinessState state) isReady = state == ReadinessState.ACCEPTING_TRAFFIC;
+        else if (change.getState() instanceof LivenessState state) isBroken = state == LivenessState.BROKEN;
+        if (!isAvailable()) healthStatus = null;
+        else checker.execute(this::checkHealth);
+        publish();
+    }
+
+    private synchronized boolean isAvailable() {
+        return isReady && !isBroken && !isStopped;
+    }
+
+    private void checkHealth() {
+        if (!isAvailable() || local.service().isEmpty()) return;
+        String now = health.get();
+        synchronized (this) {
+            if (isAvailable()) healthStatus = now;
+            publish();
+        }
+    }
+
+    private void publish() {
+        Service next = local.service().orElse(null);
+        if (next == null || node.isClosed()) return;
+        next = isWanted && isAvailable() && healthStatus != null
+                ? next.with(StatusCheck.ofHealth(healthStatus)).with(StatusCheck.ofOperator(status))
+                : null;
+        if (Objects.equals(next, registered)) return;
+        if (next == null) {
+            node.services().deregister(local.name());
+        } else {
+            node.services().registerUntilRestart(next).exceptionally(error -> {
+                LOG.error("Cannot register the service {}", local.name(), error);
+                return null;
+            });
+            if (registered == null) registrationListeners.forEach(checker::execute);
+            wasRegistered = true;
+        }
+        registered = next;
+    }
+
+    @Override
+    public synchronized void start() {
+        long nanos = TimeUnit.NANOSECONDS.convert(properties.healthCheckInterval());
+        if (nanos > 0 && !isStopped)
+            checker.scheduleWithFixedDelay(this::checkHealth, nanos, nanos, TimeUnit.NANOSECONDS);
+        isRunning = true;
+    }
+
+    /** Runs in the default phase, which stops before the web server begins to drain. */
+    @Override
+    public void stop() {
+        Set<String> ids = new TreeSet<>();
+        synchronized (this) {
+            destroy();
+            if (wasRegistered) ids.add(local.name());
+        }
+        if (node.isClosed()) return;
+        for (Service service : node.services().of(node.name())) ids.add(service.id());
+        List<CompletableFuture<WriteResult>> writes =
+                ids.stream().map(node.services()::deregister).toList();
+        if (!writes.isEmpty() && node.liveMembers() > 1) awaitClients(writes.getLast());
+    }
+
+    private void awaitClients(CompletableFuture<WriteResult> deregistration) {
+        try {
+            deregistration
+                    .thenCompose(write -> write.replicatedToAll(REPLICATION_TIMEOUT))
+                    .join();
+        } catch (CompletionException e) {
+            LOG.warn("Some clients may still send requests to {}: {}", node.name(), String.valueOf(e.getCause()));
+        }
+        try {
+            Thread.sleep(
+                    properties.deregistrationDelay()); // for requests whose client had chosen this instance already
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public synchronized void destroy() {
+        isStopped = true;
+        isRunning = false;
+        checker.shutdown();
+    }
+
+    @Override
+    public synchronized boolean isRunning() {
+        return isRunning;
+    }
+
+    @Override
+    public boolean isPauseable() {
+        return false; // like the node
     }
 }

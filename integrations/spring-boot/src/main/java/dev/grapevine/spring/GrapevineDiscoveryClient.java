@@ -1,0 +1,29 @@
+package dev.grapevine.spring;
+
+import java.util.List;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
+
+/** Spring Cloud's blocking view of the {@link ServiceCatalog}. */
+final class GrapevineDiscoveryClient implements DiscoveryClient {
+    private final ServiceCatalog catalog;
+
+    GrapevineDiscoveryClient(ServiceCatalog catalog) {
+        this.catalog = catalog;
+    }
+
+    @Override
+    public String description() {
+        return "Grapevine Discovery Client";
+    }
+
+    @Override
+    public List<ServiceInstance> getInstances(String serviceId) {
+        return catalog.instances(serviceId);
+    }
+
+    @Override
+    public List<String> getServices() {
+        return catalog.services();
+    }
+}

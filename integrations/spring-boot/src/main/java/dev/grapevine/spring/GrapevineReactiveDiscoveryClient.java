@@ -1,0 +1,29 @@
+package dev.grapevine.spring;
+
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
+import reactor.core.publisher.Flux;
+
+/** Spring Cloud's reactive view of the {@link ServiceCatalog}. */
+final class GrapevineReactiveDiscoveryClient implements ReactiveDiscoveryClient {
+    private final ServiceCatalog catalog;
+
+    GrapevineReactiveDiscoveryClient(ServiceCatalog catalog) {
+        this.catalog = catalog;
+    }
+
+    @Override
+    public String description() {
+        return "Grapevine Reactive Discovery Client";
+    }
+
+    @Override
+    public Flux<ServiceInstance> getInstances(String serviceId) {
+        return Flux.defer(() -> Flux.fromIterable(catalog.instances(serviceId)));
+    }
+
+    @Override
+    public Flux<String> getServices() {
+        return Flux.defer(() -> Flux.fromIterable(catalog.services()));
+    }
+}

@@ -1,0 +1,42 @@
+package dev.grapevine.spring;
+
+import dev.grapevine.Service;
+import dev.grapevine.Service.Check;
+import dev.grapevine.Service.Health;
+import java.util.List;
+import java.util.Locale;
+
+/** Translates between Spring's status codes and the checks of a service. A check's output is the code. */
+final class StatusCheck {
+    static final String UP = "UP";
+    static final String DOWN = "DOWN";
+    private static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
+
+    private StatusCheck() {}
+
+    /** Fails for the codes for which Actuator responds with 503. */
+    static Check ofHealth(String status) {
+        boolean fails = status.equals(DOWN) || status.equals(OUT_OF_SERVICE);
+        return new Check("health", "Actuator health", fails ? Health.CRITICAL : Health.PASSING, status);
+    }
+
+    /** @param status as returned by {@link #parse} */
+    static Check ofOperator(String status) {
+        return new Check("status", "Instance status", status.equals(UP) ? Health.PASSING : Health.CRITICAL, status);
+    }
+
+    /** @throws IllegalArgumentException if an operator cannot choose this status */
+    static String parse(String status) {
+        String code = status.toUpperCase(Locale.ROOT);
+        if (!List.of(UP, DOWN, OUT_OF_SERVICE).contains(code))
+            throw new IllegalArgumentException("status must be UP, DOWN or OUT_OF_SERVICE: " + status);
+        return code;
+    }
+
+    static String statusOf(Service service) {
+        if (service.health() == Health.PASSING) return UP;
+        return service.checks().stream().anyMatch(check -> check.output().equals(OUT_OF_SERVICE))
+                ? OUT_OF_SERVICE
+                : DOWN;
+    }
+}
