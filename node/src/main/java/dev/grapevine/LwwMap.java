@@ -4,6 +4,7 @@ import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -24,9 +25,14 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class LwwMap {
-    /** A changed entry; {@code bytes} is null if it was deleted. */
+    /**
+     * A changed entry.
+     *
+     * @param bytes null if it was deleted or has expired
+     * @param expired whether its time to live has ended
+     */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    public record Change(String key, byte @Nullable [] bytes) {
+    public record Change(String key, byte @Nullable [] bytes, boolean expired) {
         /** Returns the value decoded as UTF-8; null if the key was deleted. */
         public @Nullable String asString() {
             return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
@@ -79,6 +85,22 @@ public final class LwwMap {
     }
 
     /**
+     * Sets a value that {@linkplain ReplicatedState expires}. The key is then absent, as after a delete at the time of this
+     * write: older writes stay hidden, and newer ones are not affected.
+     *
+     * @param timeToLive from when the write is applied, rounded up to milliseconds
+     * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
+     */
+    public CompletableFuture<WriteResult> put(String key, byte[] value, Duration timeToLive) {
+        return replica.write(() -> StateKey.shared(namespace, key), value, null, true, timeToLive);
+    }
+
+    /** Like {@link #put(String, byte[], Duration)}, for a UTF-8 string. */
+    public CompletableFuture<WriteResult> put(String key, String value, Duration timeToLive) {
+        return put(key, value.getBytes(StandardCharsets.UTF_8), timeToLive);
+    }
+
+    /**
      * Deletes a key, even one that this node has not seen yet: the tombstone wins against older writes still in flight.
      */
     public CompletableFuture<WriteResult> remove(String key) {
@@ -115,7 +137,7 @@ public final class LwwMap {
     Subscription listenToEntries(Predicate<String> keys, BiConsumer<Change, Entry> listener) {
         return replica.listen(namespace, keys, change -> {
             if (!isSame(change.before(), change.after()))
-                listener.accept(new Change(change.key().name(), change.after().latestValue()), change.after());
+listener.accept(new Change(change.key().name(), change.after().latestValue(), change.after().hasExpired()), change.after());
         });
     }
 

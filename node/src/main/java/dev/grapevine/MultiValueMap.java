@@ -7,6 +7,7 @@ import dev.grapevine.state.Sibling;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.VersionVector;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -35,7 +36,7 @@ public final class MultiValueMap {
         private Read(@Nullable Entry entry) {
             context = entry == null ? VersionVector.EMPTY : entry.context();
             if (entry != null)
-                for (Sibling sibling : entry.siblings()) {
+for (Sibling sibling : entry.liveSiblings()) {
                     values.add(sibling.value().bytes().clone());
                     origins.add(sibling.origin());
                 }
@@ -107,6 +108,32 @@ public final class MultiValueMap {
     /** Sets a key to a UTF-8 string, superseding exactly the siblings in {@code context}. */
     public CompletableFuture<WriteResult> put(String key, String value, Read context) {
         return write(key, value.getBytes(StandardCharsets.UTF_8), context);
+    }
+
+    /**
+     * Sets a key to a value that {@linkplain ReplicatedState expires}, superseding all siblings on the local replica. Each
+     * sibling expires on its own.
+     *
+     * @param timeToLive from when the write is applied, rounded up to milliseconds
+     * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
+     */
+    public CompletableFuture<WriteResult> put(String key, byte[] value, Duration timeToLive) {
+        return replica.write(() -> StateKey.shared(namespace, key), value, null, false, timeToLive);
+    }
+
+    /** Like {@link #put(String, byte[], Duration)}, for a UTF-8 string. */
+    public CompletableFuture<WriteResult> put(String key, String value, Duration timeToLive) {
+        return put(key, value.getBytes(StandardCharsets.UTF_8), timeToLive);
+    }
+
+    /** Like {@link #put(String, byte[], Duration)}, but supersedes exactly the siblings in {@code context}. */
+    public CompletableFuture<WriteResult> put(String key, byte[] value, Read context, Duration timeToLive) {
+        return replica.write(() -> StateKey.shared(namespace, key), value, context.context, false, timeToLive);
+    }
+
+    /** Like {@link #put(String, byte[], Read, Duration)}, for a UTF-8 string. */
+    public CompletableFuture<WriteResult> put(String key, String value, Read context, Duration timeToLive) {
+        return put(key, value.getBytes(StandardCharsets.UTF_8), context, timeToLive);
     }
 
     /** Deletes all siblings on the local replica. A concurrent write survives. */

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +25,13 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class NodeState {
-    /** A changed entry; {@code bytes} is null if it was deleted. */
-    public record Change(String owner, String key, byte @Nullable [] bytes) {
+    /**
+     * A changed entry.
+     *
+     * @param bytes null if it was deleted or has expired
+     * @param expired whether its time to live has ended
+     */
+    public record Change(String owner, String key, byte @Nullable [] bytes, boolean expired) {
         /** Returns the value decoded as UTF-8; null if the entry was deleted. */
         public @Nullable String asString() {
             return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
@@ -52,6 +58,22 @@ public final class NodeState {
     /** Sets a key in this node's state to a UTF-8 string. */
     public CompletableFuture<WriteResult> put(String key, String value) {
         return write(key, value.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Sets a key in this node's state to a value that {@linkplain ReplicatedState expires}, also if this node has failed by
+     * then.
+     *
+     * @param timeToLive from when the write is applied, rounded up to milliseconds
+     * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
+     */
+    public CompletableFuture<WriteResult> put(String key, byte[] value, Duration timeToLive) {
+        return replica.write(() -> StateKey.nodeState(replica.owner(), key), value, null, false, timeToLive);
+    }
+
+    /** Like {@link #put(String, byte[], Duration)}, for a UTF-8 string. */
+    public CompletableFuture<WriteResult> put(String key, String value, Duration timeToLive) {
+        return put(key, value.getBytes(StandardCharsets.UTF_8), timeToLive);
     }
 
     /** Deletes a key from this node's state. */
@@ -117,6 +139,7 @@ public final class NodeState {
                 change -> listener.accept(new Change(
                         change.key().owner(),
                         change.key().name(),
-                        change.after().latestValue())));
+                        change.after().latestValue(),
+                        change.after().hasExpired())));
     }
 }

@@ -8,7 +8,9 @@ import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StateStore;
 import dev.grapevine.state.VersionVector;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -71,9 +73,30 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
      */
     CompletableFuture<WriteResult> write(
             Supplier<StateKey> key, byte @Nullable [] value, @Nullable VersionVector context, boolean lww) {
+        return write(key, value, context, lww, 0);
+    }
+
+    /** Writes a value that expires; throws {@link IllegalArgumentException} if the time is out of range. */
+    CompletableFuture<WriteResult> write(
+            Supplier<StateKey> key, byte[] value, @Nullable VersionVector context, boolean lww, Duration timeToLive) {
+        Objects.requireNonNull(value, "value must not be null");
+        Objects.requireNonNull(timeToLive, "timeToLive must not be null");
+        if (!timeToLive.isPositive()
+                || timeToLive.compareTo(Duration.ofMillis(StateCommand.Write.MAX_TIME_TO_LIVE_MILLIS)) > 0)
+            throw new IllegalArgumentException("timeToLive must be positive and at most 1000 years: " + timeToLive);
+        return write(key, value, context, lww, timeToLive.plusNanos(999_999).toMillis());
+    }
+
+    private CompletableFuture<WriteResult> write(
+            Supplier<StateKey> key,
+            byte @Nullable [] value,
+            @Nullable VersionVector context,
+            boolean lww,
+            long timeToLiveMillis) {
         byte[] copy = value == null ? null : value.clone();
         try {
-            return update(new StateCommand.Write(key.get(), copy, context == null ? null : context.bytes(), lww));
+            return update(new StateCommand.Write(
+                    key.get(), copy, context == null ? null : context.bytes(), lww, timeToLiveMillis));
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(e);
         }

@@ -27,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  *     java.util.concurrent.ConcurrentHashMap}: it has each key as it was at some moment during the call. There are no
  *     transactions over several keys.
  * </ul>
+ *
+ * <p><b>Expiry.</b> A value that is written with a time to live carries a deadline, by the writer's wall clock. Each member
+ * hides it when its own clock passes that, also while it is cut off, and tells its listeners. So members differ by at most
+ * their clock skew. The next write of the key replaces the deadline, or removes it if it has no time to live.
  */
 public final class ReplicatedState {
     private final Replica replica;

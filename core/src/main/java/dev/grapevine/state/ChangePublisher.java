@@ -21,7 +21,9 @@ final class ChangePublisher {
         if (changes.isEmpty() && heldBack.isEmpty()) return;
         for (Changed change : changes) {
             for (Sibling sibling : change.after().siblings()) replica.clock.observe(sibling.timestamp());
-            if (change.key().isShared() || change.after().isAbsent()) publish(change);
+            if (isInvisible(change)) continue;
+            if (change.key().isShared() || change.after().isAbsent() || replica.store.visible.isInherited(change.key()))
+                publish(change);
             else {
                 VersionVector context = change.after().context(); // has only its owner's origin
                 heldBack.computeIfAbsent(context.origin(0), key -> new TreeMap<>())
@@ -51,6 +53,15 @@ final class ChangePublisher {
         if (!change.key().isShared() && isSame(change.before(), change.after()))
             return; // rewritten unchanged after a restart
         replica.publish(change);
+    }
+
+    /** Returns whether the change concerns only values that had already expired. */
+    private static boolean isInvisible(Changed change) {
+        Entry before = change.before();
+        Entry after = change.after();
+        return (before.hasDeadline() || after.hasDeadline())
+                && before.hasValue() == after.hasValue()
+                && before.liveSiblings().equals(after.liveSiblings());
     }
 
     private static boolean isSame(Entry before, Entry after) {

@@ -47,8 +47,17 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return visitFields(f, key, context.visitFields(f));
     }
 
+    /** Visits the form on disk, which also says which values this node has seen expire. */
+    Entry visitStoredFields(Fields f, StateKey key) {
+        return visitFields(f, key, context.visitFields(f), true);
+    }
+
     /** Visits the siblings of an entry with this version vector. */
     Entry visitFields(Fields f, StateKey key, VersionVector vector) {
+        return visitFields(f, key, vector, false);
+    }
+
+    private Entry visitFields(Fields f, StateKey key, VersionVector vector, boolean isStored) {
         // Node state has exactly one origin, its owner's. A shared entry has only shared origins.
         for (int i = 0; i < vector.size() && f.isReading(); i++)
             f.check(vector.origin(i).node().equals(key.owner()) && (key.isShared() || vector.size() == 1));
@@ -57,7 +66,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
                 Integer.MAX_VALUE,
                 4,
                 Sibling.PROTOTYPE,
-                (sibling, fields) -> sibling.visitFields(f, key, vector));
+                (sibling, fields) -> sibling.visitFields(f, key, vector, isStored));
         if (!f.isReading()) return this;
         for (int i = 1; i < visited.size(); i++) f.check(visited.get(i - 1).compareTo(visited.get(i)) < 0);
         return new Entry(vector, List.copyOf(visited));
@@ -73,12 +82,12 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return siblings.isEmpty();
     }
 
-    /** Returns the entry's only write; null if it has more history than that. */
+    /** Returns the entry's only write; null if it has more history than that, or a deadline. */
     @Nullable
     Sibling singleWrite() {
         if (context.size() != 1 || siblings.size() != 1) return null;
         Sibling single = siblings.getFirst();
-        return context.version(0) == single.version() ? single : null;
+        return context.version(0) == single.version() && !single.hasDeadline() ? single : null;
     }
 
     /** Returns an entry that consists of one write. */
@@ -142,9 +151,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         filled.replaceAll(sibling -> {
             ContentId id = sibling.value().isPresent() ? null : sibling.value().id();
             Value value = id == null ? null : lookup.apply(id);
-            return value == null
-                    ? sibling
-                    : new Sibling(sibling.origin(), sibling.version(), sibling.timestamp(), value);
+            return value == null ? sibling : sibling.withValue(value);
         });
         return new Entry(context, List.copyOf(filled));
     }
@@ -161,9 +168,35 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return new Entry(remaining, siblings);
     }
 
-    /** Returns whether there is a value to read. In an LWW map, the latest write may be a delete. */
+    /** Returns whether there is a value to read. In an LWW map, the latest write may be a delete or expired. */
     public boolean hasValue() {
-        return !siblings.isEmpty() && !latest().value().isDelete();
+        return !siblings.isEmpty() && latest().isLive();
+    }
+
+    /** Returns whether the latest value has expired, and was not deleted or overwritten. */
+    public boolean hasExpired() {
+        return !siblings.isEmpty() && latest().hasDeadline() && !latest().isLive();
+    }
+
+    /** Returns the siblings that are neither deletes nor expired. */
+    public List<Sibling> liveSiblings() {
+        return siblings.stream().filter(Sibling::isLive).toList();
+    }
+
+    /** Returns whether some sibling has a deadline. */
+    boolean hasDeadline() {
+        for (int i = 0; i < siblings.size(); i++) if (siblings.get(i).hasDeadline()) return true;
+        return false;
+    }
+
+    /** Returns a copy without the {@code purged} siblings. If {@code winner} is one of them, it leaves a delete. */
+    Entry without(List<Sibling> purged, @Nullable Sibling winner) {
+        List<Sibling> remaining = new ArrayList<>(1);
+        for (Sibling sibling : siblings) {
+            if (winner != null && sibling.sameDot(winner)) remaining.add(sibling.asPurged());
+            else if (!purged.contains(sibling)) remaining.add(sibling);
+        }
+        return new Entry(context, List.copyOf(remaining));
     }
 
     /** Returns the entry after a write that replaces exactly the values covered by {@code seen}. */
@@ -192,7 +225,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
             insert(
                     renumbered,
                     sibling.origin().equals(oldOrigin) && sibling.version() == context.get(oldOrigin)
-                            ? new Sibling(origin, version, sibling.timestamp(), sibling.value())
+                            ? sibling.withDot(origin, version)
                             : sibling);
         return new Entry(context.with(origin, version), List.copyOf(renumbered));
     }
@@ -214,7 +247,8 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         }
         List<Sibling> merged = new ArrayList<>(siblings.size() + other.siblings.size());
         for (Sibling sibling : siblings)
-            if (other.has(sibling) || !sibling.isCoveredBy(other.context)) merged.add(sibling);
+            if (other.has(sibling) || !sibling.isCoveredBy(other.context))
+                merged.add(other.hasPurged(sibling) ? sibling.asPurged() : sibling);
         for (Sibling sibling : other.siblings)
             if (!has(sibling) && !sibling.isCoveredBy(context) && !seen.covers(sibling.origin(), sibling.version()))
                 insert(merged, sibling);
@@ -248,6 +282,10 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         if (side.isTombstone() || equals(side)) return false;
         for (Sibling sibling : side.siblings) if (!has(sibling) && !sibling.isCoveredBy(other.context)) return true;
         return false;
+    }
+
+    private boolean hasPurged(Sibling other) {
+        return other.hasDeadline() && siblings.contains(other.asPurged());
     }
 
     private boolean has(Sibling other) {
@@ -285,15 +323,21 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return hash;
     }
 
-    /** Returns the sibling with the highest hybrid logical clock, then the highest dot. The entry must have a value. */
+    /**
+     * Returns the sibling with the highest hybrid logical clock, then the highest dot. Without timestamps no sibling
+     * hides another, so a live one is preferred. The entry must not be a tombstone.
+     */
     public Sibling latest() {
         return siblings.get(latestIndex());
     }
 
     int latestIndex() {
         int latest = 0;
-        for (int i = 1; i < siblings.size(); i++)
-            if (siblings.get(i).timestamp() >= siblings.get(latest).timestamp()) latest = i;
+        for (int i = 1; i < siblings.size(); i++) {
+            Sibling sibling = siblings.get(i);
+            if (sibling.timestamp() == 0 && !sibling.isLive()) continue;
+            if (sibling.timestamp() >= siblings.get(latest).timestamp()) latest = i;
+        }
         return latest;
     }
 

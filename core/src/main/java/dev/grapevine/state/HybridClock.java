@@ -17,6 +17,11 @@ final class HybridClock {
         wallMillis = Math.max(0, epochMillis) & (1L << 47) - 1;
     }
 
+    /** Returns the wall clock in epoch milliseconds, below 2^47. */
+    long wallMillis() {
+        return wallMillis;
+    }
+
     /** Returns a timestamp greater than all earlier ones. */
     long next() {
         last = Math.max(wallMillis << 16, last + 1);

@@ -9,7 +9,7 @@ import java.util.Map;
  * Expires deletes in LWW maps. Such a delete is first stored as a timestamped value, so that it wins against older
  * concurrent writes. After all members have been live for ten minutes, or when there are too many, a node converts them
  * to ordinary tombstones, which are soon collected. Any node may do this; each waits for a different time, so that
- * usually only one does.
+ * usually only one does. The deletes that expired values leave ({@link Expiry}) end in the same way.
  */
 final class LwwTombstones {
     static final long GRACE_NANOS = 600_000_000_000L;
@@ -30,7 +30,8 @@ final class LwwTombstones {
 
     void onReplaced(StateKey key, Entry after) {
         if (!deletedAtNanos.isEmpty()) deletedAtNanos.remove(key);
-        if (after.isTombstone() || after.hasValue()) return;
+        if (after.isTombstone() || !after.latest().value().isDelete()) return;
+        if (!key.isShared() && !key.owner().equals(replica.nodeStateOrigin.node())) return;
         deletedAtNanos.put(key, replica.nowNanos);
         if (deletedAtNanos.size() > MAX_TOMBSTONES || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES))
             setTimer();
@@ -71,8 +72,11 @@ final class LwwTombstones {
             if (!isGraceOver(entry.getValue()) && expired.size() >= excess || expired.size() == BATCH_SIZE) break;
             expired.add(entry.getKey());
         }
-        for (StateKey key : expired) replica.store.remove(replica.sharedOrigin, key, null);
-        if (!expired.isEmpty()) replica.onLocalWrite(replica.sharedOrigin);
+        for (StateKey key : expired) {
+            Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
+            replica.store.remove(origin, key, null);
+            replica.onLocalWrite(origin);
+        }
         if (!deletedAtNanos.isEmpty()) setTimer();
     }
 }

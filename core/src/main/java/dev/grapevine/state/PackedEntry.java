@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <li>The version vector: its size, and the run id and version of each origin.
  * <li>The siblings: their number and the index of the latest; for each, the index of its origin in the vector, its
  *     version, its timestamp and, except for the latest, its value.
+ * <li>Only if a sibling has a deadline: that of each.
  * </ol>
  */
 final class PackedEntry {
@@ -35,13 +36,13 @@ final class PackedEntry {
         this.position = nameEnd(bytes);
     }
 
-    /** Returns whether the entry has no large value, and the key and the vector tell all that its origins need. */
+    /** Returns whether the entry has no large or expired value, and the key and the vector tell all that its origins need. */
     static boolean canPack(StateKey key, Entry entry) {
         VersionVector vector = entry.context();
         for (int i = 0; i < vector.size(); i++) if (!vector.origin(i).node().equals(key.owner())) return false;
         List<Sibling> siblings = entry.siblings();
         for (int i = 0; i < siblings.size(); i++)
-            if (vector.indexOf(siblings.get(i).origin()) < 0) return false;
+            if (vector.indexOf(siblings.get(i).origin()) < 0 || siblings.get(i).isExpired()) return false;
         return entry.isSmall();
     }
 
@@ -51,6 +52,8 @@ final class PackedEntry {
         List<Sibling> siblings = entry.siblings();
         byte[] packedName = packName(name);
         int maxBytes = packedName.length + MAX_NUMBER_BYTES * (2 + 2 * vector.size() + 4 * siblings.size());
+        boolean hasDeadline = entry.hasDeadline();
+        if (hasDeadline) maxBytes += MAX_NUMBER_BYTES * siblings.size();
         for (int i = 0; i < siblings.size(); i++)
             maxBytes += siblings.get(i).value().size();
         PackedEntry out = new PackedEntry(Arrays.copyOf(packedName, maxBytes));
@@ -70,6 +73,7 @@ final class PackedEntry {
             out.writeLong(sibling.timestamp());
             if (i != latest) out.writeValue(sibling.value());
         }
+        if (hasDeadline) for (Sibling sibling : siblings) out.writeVarint(sibling.deadlineMillis());
         return Arrays.copyOf(out.bytes, out.position);
     }
 
@@ -125,6 +129,11 @@ final class PackedEntry {
         for (int i = 0; i < siblings.length; i++)
             siblings[i] = new Sibling(
                     origins[in.readInt()], in.readVarint(), in.readLong(), i == latest ? latestValue : in.readValue());
+        for (int i = 0; in.position < packed.length; i++) {
+            Sibling read = siblings[i];
+            siblings[i] =
+                    new Sibling(read.origin(), read.version(), read.timestamp(), read.value(), in.readVarint(), false);
+        }
         return new Entry(new VersionVector(origins, versions), List.of(siblings));
     }
 

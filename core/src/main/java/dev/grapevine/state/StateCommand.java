@@ -28,10 +28,29 @@ public sealed interface StateCommand extends Command {
      * @param context the causal context that the author read, as {@link VersionVector#bytes}; null to replace
      *     everything that this node has
      * @param timestamped whether the value gets a hybrid logical timestamp
+     * @param timeToLiveMillis from when the write is applied, at most {@link #MAX_TIME_TO_LIVE_MILLIS}; 0 for no expiry
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Write(StateKey key, byte @Nullable [] value, byte @Nullable [] context, boolean timestamped)
+    record Write(
+            StateKey key,
+            byte @Nullable [] value,
+            byte @Nullable [] context,
+            boolean timestamped,
+            long timeToLiveMillis)
             implements Update {
+        /** The longest time to live: a thousand years. */
+        public static final long MAX_TIME_TO_LIVE_MILLIS = 365_250L * 86_400_000;
+
+        public Write {
+            if (timeToLiveMillis < 0 || timeToLiveMillis > (value == null ? 0 : MAX_TIME_TO_LIVE_MILLIS))
+                throw new IllegalArgumentException("timeToLiveMillis is out of range: " + timeToLiveMillis);
+        }
+
+        /** Creates a write that never expires. */
+        public Write(StateKey key, byte @Nullable [] value, byte @Nullable [] context, boolean timestamped) {
+            this(key, value, context, timestamped, 0);
+        }
+
         @Override
         public boolean isShared() {
             return key.isShared();

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  */
 final class StateLoader {
     private final List<Saved> entries = new ArrayList<>();
-    private final List<Map.Entry<StateKey, Value>> nodeState = new ArrayList<>();
+    private final Map<StateKey, Sibling> nodeState = new LinkedHashMap<>();
     private final Map<ContentId, byte[]> contents = new LinkedHashMap<>();
     private final Map<Origin, long[]> progress = new LinkedHashMap<>();
     private final String self;
@@ -52,8 +52,10 @@ final class StateLoader {
                 allValuesLoaded &= previous.merged().isComplete();
                 entries.add(previous);
             }
-            case StorageCodec.NODE_STATE ->
-                nodeState.add(Map.entry(StateKey.nodeState(self, StorageCodec.nodeStateName(key)), Value.of(value)));
+            case StorageCodec.NODE_STATE, StorageCodec.EXPIRING_NODE_STATE ->
+                nodeState.put(
+                        StateKey.nodeState(self, StorageCodec.nodeStateName(key)),
+                        StorageCodec.nodeState(key[0], value));
             case StorageCodec.CONTENT -> contents.put(StorageCodec.content(key), value);
             case StorageCodec.PROGRESS -> progress.put(StorageCodec.origin(key), StorageCodec.progress(value));
             default -> intact = false;
@@ -97,7 +99,10 @@ final class StateLoader {
     void fill(StateStore store, Origin localOrigin) {
         for (Origin origin : origins()) store.logs.of(origin); // creates the logs oldest first
         snapshot().fill(store);
-        new Snapshot(store.renumberNodeState(localOrigin, nodeState), VersionVector.EMPTY, VersionVector.EMPTY)
+        new Snapshot(
+                        store.renumberNodeState(localOrigin, new ArrayList<>(nodeState.entrySet())),
+                        VersionVector.EMPTY,
+                        VersionVector.EMPTY)
                 .fill(store);
     }
 }

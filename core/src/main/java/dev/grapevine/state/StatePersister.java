@@ -21,6 +21,7 @@ final class StatePersister {
     private final StateStore store;
     private final String self;
     private final TreeSet<StateKey> changed = new TreeSet<>();
+    private final Set<StateKey> hadDeadline = new HashSet<>(); // changed node state; never iterated
     private final Set<ContentId> storedContents = new HashSet<>(); // never iterated
     private final Set<ContentId> changedContents = new LinkedHashSet<>();
     private final Set<OriginLog> dirtyLogs = new LinkedHashSet<>(); // possibly not persisted yet
@@ -41,7 +42,9 @@ final class StatePersister {
             markContentsChanged(after);
             markContentsChanged(before);
         }
-        if (isPersistent(key)) changed.add(key);
+        if (!isPersistent(key)) return;
+        changed.add(key);
+        if (!key.isShared() && before.hasDeadline()) hadDeadline.add(key);
     }
 
     private void markContentsChanged(Entry entry) {
@@ -80,7 +83,13 @@ final class StatePersister {
         for (StateKey key : changed) {
             Entry merged = store.getMerged(key);
             records.add(recordOf(key, merged, store.pending.containsKey(key) ? store.visible.table.get(key) : merged));
+            if (key.isShared()) continue;
+            // A name has only one of the two types of record.
+            if (isExpiring(merged)) records.add(new StorageRecord(StorageCodec.key(key), null));
+            else if (hadDeadline.contains(key))
+                records.add(new StorageRecord(StorageCodec.nodeStateKey(StorageCodec.EXPIRING_NODE_STATE, key), null));
         }
+        hadDeadline.clear();
         dirtyLogs.removeIf(log -> {
             if (!log.origin.shared() || log.isStored()) return true;
             // The disk keeps the unpruned vectors until one of their entries changes.
@@ -119,7 +128,15 @@ final class StatePersister {
         return key.isShared() || key.owner().equals(self);
     }
 
+    private static boolean isExpiring(Entry nodeState) {
+        return nodeState.hasDeadline() && nodeState.hasValue();
+    }
+
     private static StorageRecord recordOf(StateKey key, Entry merged, Entry visible) {
+        if (!key.isShared() && isExpiring(merged))
+            return new StorageRecord(
+                    StorageCodec.nodeStateKey(StorageCodec.EXPIRING_NODE_STATE, key),
+                    StorageCodec.expiringValue(merged.latest()));
         byte[] value = null;
         if (key.isShared() && !merged.isAbsent()) value = StorageCodec.value(new Saved(key, merged, visible));
         else if (!key.isShared() && merged.hasValue())

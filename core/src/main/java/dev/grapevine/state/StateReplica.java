@@ -65,6 +65,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         FOLD,
         SEARCH,
         EXPIRE_LWW_TOMBSTONES,
+        EXPIRE_VALUES,
         EXPIRE
     }
 
@@ -95,6 +96,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final ChangePublisher changes;
     private final LwwTombstones lwwTombstones;
     private final RestartGrace restartGrace;
+    private final Expiry expiry;
     private @Nullable StateLoader loader; // until the last batch has arrived
     private @Nullable StatePersister persister;
 
@@ -147,6 +149,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         reconciliation = new FullReconciliation(this);
         lwwTombstones = new LwwTombstones(this);
         restartGrace = new RestartGrace(this);
+        expiry = new Expiry(this);
         store.listener = this::onReplaced;
     }
 
@@ -179,6 +182,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         nowNanos = context.nowNanos();
         datagramBytes = context.maxDatagramBytes();
         clock.wallClock(context.epochMillis());
+        store.visible.deadlines.setTime(clock.wallMillis(), nowNanos);
         isJoining = context.isJoining();
         isColdStart = isJoining && context.isColdStart();
         members.onLiveCount(context.liveMembers(), isGracefulLeave(input), nowNanos);
@@ -301,6 +305,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         activeLoader.fill(store, nodeStateOrigin);
         store.listener = this::onReplaced;
         if (persister != null) persister.onRestored(activeLoader);
+        expiry.onRestored();
         store.logs.archiveRetired(nowNanos, 0); // the process may not run long enough to do it later
         stability.collectUpTo(VersionVector.EMPTY);
         if (digest() != 0) onRemoteUpdate();
@@ -337,13 +342,14 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 case FOLD -> counters.onAgreed();
                 case SEARCH -> largeValues.search();
                 case EXPIRE_LWW_TOMBSTONES -> lwwTombstones.expire();
-                case SERVE, ADMIT, EXPIRE -> {} // every input looks at these
+                case SERVE, ADMIT, EXPIRE, EXPIRE_VALUES -> {} // every input looks at these
             }
         }
         reconciliation.tick();
         puller.tick();
         largeValues.tick();
         restartGrace.tick();
+        expiry.tick();
     }
 
     private void exchange() {
@@ -472,9 +478,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
      */
     private void onNewGeneration(long generation) {
         Origin before = nodeStateOrigin;
-        List<Map.Entry<StateKey, Value>> localValues = new ArrayList<>();
+        List<Map.Entry<StateKey, Sibling>> localValues = new ArrayList<>();
         Namespaces.nodeStateOf(store, before.node()).forEach((key, entry) -> {
-            if (entry.hasValue()) localValues.add(Map.entry(key, entry.latest().value()));
+            if (entry.hasValue()) localValues.add(Map.entry(key, entry.latest()));
         });
         store.detach(before);
         nodeStateOrigin = new Origin(before.node(), generation, false);

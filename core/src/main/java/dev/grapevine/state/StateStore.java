@@ -209,8 +209,19 @@ public final class StateStore {
 
     /** Writes a value and returns its version. A null {@code context} overwrites all visible and lost values. */
     long put(Origin localOrigin, StateKey key, @Nullable VersionVector context, Value value, long timestamp) {
+        return put(localOrigin, key, context, value, timestamp, 0);
+    }
+
+    /** Writes a value with a {@linkplain Sibling#deadlineMillis deadline}. */
+    long put(
+            Origin localOrigin,
+            StateKey key,
+            @Nullable VersionVector context,
+            Value value,
+            long timestamp,
+            long deadlineMillis) {
         VersionVector vector = context == null ? currentContext(key) : context;
-        Sibling sibling = new Sibling(localOrigin, nextVersion(localOrigin), timestamp, value);
+        Sibling sibling = new Sibling(localOrigin, nextVersion(localOrigin), timestamp, value, deadlineMillis, false);
         return write(localOrigin, key, entry -> entry.afterWrite(vector, sibling));
     }
 
@@ -218,7 +229,7 @@ public final class StateStore {
      * Assigns new versions to the node state of an earlier process. The caller must add the result to this store. Other
      * nodes show the old state until they have all of the new.
      */
-    List<Saved> renumberNodeState(Origin localOrigin, List<Map.Entry<StateKey, Value>> nodeState) {
+    List<Saved> renumberNodeState(Origin localOrigin, List<Map.Entry<StateKey, Sibling>> nodeState) {
         if (nodeState.isEmpty()) return List.of();
         OriginLog log = logs.of(localOrigin);
         long before = log.maxVersion;
@@ -227,8 +238,7 @@ public final class StateStore {
         nodeState.sort(Map.Entry.comparingByKey());
         List<Saved> numbered = new ArrayList<>(nodeState.size());
         nodeState.forEach(item -> {
-            Entry entry =
-                    Entry.ofSingleWrite(new Sibling(localOrigin, before + numbered.size() + 1, 0, item.getValue()));
+            Entry entry = Entry.ofSingleWrite(item.getValue().withDot(localOrigin, before + numbered.size() + 1));
             numbered.add(new Saved(item.getKey(), entry, entry));
         });
         return numbered;
@@ -245,6 +255,12 @@ public final class StateStore {
         VersionVector vector = context == null || removesAll ? currentContext(key) : context;
         long version = nextVersion(localOrigin);
         return write(localOrigin, key, entry -> entry.afterDelete(vector, localOrigin, version));
+    }
+
+    /** Removes exactly these siblings, as {@link Entry#without} does, in an update of this node. */
+    void purge(Origin localOrigin, StateKey key, List<Sibling> purged, @Nullable Sibling winner) {
+        long version = nextVersion(localOrigin);
+        write(localOrigin, key, entry -> entry.without(purged, winner).with(localOrigin, version));
     }
 
     /**

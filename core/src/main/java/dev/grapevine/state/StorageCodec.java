@@ -18,6 +18,7 @@ import java.util.function.Consumer;
  *     large value is still missing, the previously visible entry follows, with the bytes of its own large values. The
  *     common case of one small write has a compact form: a zero, the 8-byte origin, version, timestamp and value.
  * <li>{@code f}: a key of this node's node state, followed by its name in UTF-8. The value is stored as is.
+ * <li>{@code t}: the same for a value with a deadline, whose 8 bytes precede it. A name has one of the two records.
  * <li>{@code c}: the bytes of a large shared value, followed by its content id.
  * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has two versions: updates
  *     are complete up to the first, and tombstones were collected up to the second.
@@ -26,6 +27,7 @@ import java.util.function.Consumer;
 final class StorageCodec {
     static final byte ENTRY = 'e';
     static final byte NODE_STATE = 'f';
+    static final byte EXPIRING_NODE_STATE = 't';
     static final byte CONTENT = 'c';
     static final byte PROGRESS = 'p';
 
@@ -33,8 +35,30 @@ final class StorageCodec {
 
     static byte[] key(StateKey key) {
         if (key.isShared()) return bytes(ENTRY, out -> key.visitFields(out, ""));
+        return nodeStateKey(NODE_STATE, key);
+    }
+
+    static byte[] nodeStateKey(byte type, StateKey key) {
         byte[] name = key.name().getBytes(StandardCharsets.UTF_8);
-        return bytes(NODE_STATE, out -> out.raw(name, name.length));
+        return bytes(type, out -> out.raw(name, name.length));
+    }
+
+    static byte[] expiringValue(Sibling sibling) {
+        byte[] value = sibling.value().bytes();
+        return ByteBuffer.allocate(Long.BYTES + value.length)
+                .putLong(sibling.deadlineMillis())
+                .put(value)
+                .array();
+    }
+
+    /** Decodes a value of node state, which has no dot on disk. */
+    static Sibling nodeState(byte type, byte[] value) {
+        if (type == NODE_STATE) return Sibling.PROTOTYPE.withValue(Value.of(value));
+        long deadline = value.length < Long.BYTES ? 0 : ByteBuffer.wrap(value).getLong();
+        if (deadline <= 0 || deadline > Sibling.MAX_DEADLINE_MILLIS)
+            throw new MalformedPacketException(Reason.BAD_VALUE, 0);
+        Value bytes = Value.of(Arrays.copyOfRange(value, Long.BYTES, value.length));
+        return new Sibling(Sibling.PROTOTYPE.origin(), 1, 0, bytes, deadline, false);
     }
 
     static byte[] key(ContentId id) {
@@ -83,10 +107,10 @@ final class StorageCodec {
         Sibling single = item.merged().singleWrite();
         if (single != null && single.value().isSmall()) return singleWrite(single);
         Fields out = Fields.growingWriter();
-        item.merged().visitFields(out, item.key());
+        item.merged().visitStoredFields(out, item.key());
         if (item.merged().isComplete() || item.visible().isAbsent()) return out.toByteArray();
         Fields visibleOut = Fields.growingWriter(); // interning restarts
-        item.visible().visitFields(visibleOut, item.key());
+        item.visible().visitStoredFields(visibleOut, item.key());
         for (Sibling sibling : item.visible().siblings())
             if (sibling.value().id() != null) visibleOut.bytes(sibling.value().bytes(), Value.MAX_BYTES);
         out.raw(visibleOut.toByteArray(), visibleOut.position());
@@ -108,11 +132,11 @@ final class StorageCodec {
             return new Saved(name, single, single);
         }
         ByteBuffer from = ByteBuffer.wrap(value);
-        Entry merged = previous.merged().visitFields(Fields.reader(from), name);
+        Entry merged = previous.merged().visitStoredFields(Fields.reader(from), name);
         Entry visible = merged.isComplete() ? merged : Entry.ABSENT;
         if (from.hasRemaining() && !merged.isComplete())
             visible = Entry.ABSENT
-                    .visitFields(Fields.reader(from), name)
+                    .visitStoredFields(Fields.reader(from), name)
                     .withLoadedValues(id -> Value.stored(id, Wire.bytes(from, Value.MAX_BYTES)));
         if (from.hasRemaining() || !visible.isComplete())
             throw new MalformedPacketException(Reason.BAD_VALUE, from.position());

@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 final class VisibleEntries {
     final EntryTable table; // a pending key has a row even if nothing of it is visible
     final List<Changed> changes = new ArrayList<>(); // not published yet
+    final Deadlines deadlines = new Deadlines();
     private final Predicate<StateKey> isPending;
     private final TreeSet<StateKey> inherited = new TreeSet<>(); // node state of ended processes
     private long contentHash;
@@ -52,13 +53,16 @@ final class VisibleEntries {
     }
 
     /** Like {@link #put(StateKey, Entry)}, for a caller that has the key's row id. */
-    void put(long rowId, StateKey key, Entry after) {
+    void put(long rowId, StateKey key, Entry entry) {
         Entry before = table.entry(rowId);
+        boolean hasDeadline = before.hasDeadline() || entry.hasDeadline();
+        Entry after = hasDeadline ? deadlines.onReplaced(key, before, entry) : entry;
         if (after.isAbsent() && !isPending.test(key)) table.remove(rowId, key);
         else table.set(rowId, key, after);
         if (before.hasValue() != after.hasValue())
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
-        if (before.hasSiblingsOf(after)) return;
+        if (before.hasSiblingsOf(after)
+                && (!hasDeadline || before.liveSiblings().equals(after.liveSiblings()))) return;
         contentHash ^= before.contentHash(key) ^ after.contentHash(key);
         changes.add(new Changed(key, before, after));
     }

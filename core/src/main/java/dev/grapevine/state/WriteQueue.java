@@ -97,7 +97,9 @@ final class WriteQueue {
             return onApplied(key, origin, replica.store.remove(origin, key, context), 0);
         Value value = bytes == null ? Value.DELETED : Value.of(bytes);
         long timestamp = write.timestamped() ? replica.clock.next() : 0;
-        return onApplied(key, origin, replica.store.put(origin, key, context, value, timestamp), value.size());
+        long deadline = write.timeToLiveMillis() == 0 ? 0 : replica.clock.wallMillis() + write.timeToLiveMillis();
+        return onApplied(
+                key, origin, replica.store.put(origin, key, context, value, timestamp, deadline), value.size());
     }
 
     private void checkLimits(StateKey key, Origin origin, @Nullable VersionVector context, byte[] value) {

@@ -1,0 +1,92 @@
+package dev.grapevine.state;
+
+import dev.grapevine.membership.Member;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Ends values that have a time to live, in two steps.
+ *
+ * <ol>
+ * <li>Every node <em>hides</em> a value when its own wall clock passes the deadline ({@link Deadlines}). That changes no
+ *     version and no hash, and the node still passes the value on, so a clock that is ahead affects no other node.
+ * <li>One node <em>purges</em> it with an ordinary update, which frees it everywhere. That is the writer, whose clock set
+ *     the deadline, or if it is gone, the live member with the first name.
+ * </ol>
+ */
+final class Expiry {
+    private static final int MAX_KEYS_PER_INPUT = 1_000; // so that probes are answered in between
+    private static final long MAX_SLEEP_MILLIS = 1_000; // the wall clock may step meanwhile
+    private static final long TAKEOVER_NANOS = 10_000_000_000L; // a value may arrive before the news of its writer
+
+    private final StateReplica replica;
+    private final StateStore store;
+    private final Deadlines deadlines;
+
+    Expiry(StateReplica replica) {
+        this.replica = replica;
+        this.store = replica.store;
+        this.deadlines = store.visible.deadlines;
+    }
+
+    /** Hides and purges what is due. */
+    void tick() {
+        if (deadlines.isEmpty()) return;
+        int remaining = MAX_KEYS_PER_INPUT;
+        for (StateKey key; remaining > 0 && (key = deadlines.firstDue()) != null; remaining--) hide(key);
+        Predicate<Origin> isResponsible = null;
+        for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--) {
+            if (isResponsible == null) isResponsible = responsibility();
+            purge(key, isResponsible);
+        }
+        long sleepNanos = remaining == 0 ? 1 : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
+        replica.timers.set(StateReplica.Timer.EXPIRE_VALUES, replica.nowNanos + sleepNanos);
+    }
+
+    /** Persists the expiry of values whose deadline passed while the node was down. */
+    void onRestored() {
+        deadlines.expiredKeys().forEach(this::hide);
+    }
+
+    private void hide(StateKey key) {
+        store.visible.put(key, store.visible.table.get(key));
+        if (store.visible.isInherited(key)) return;
+        Entry merged = store.getMerged(key);
+        store.listener.onReplaced(key, merged, merged);
+        purge(key, this::isLocal);
+    }
+
+    private boolean isLocal(Origin origin) {
+        return origin.equals(replica.sharedOrigin) || origin.equals(replica.nodeStateOrigin);
+    }
+
+    /** Returns the origins whose values this node purges. */
+    private Predicate<Origin> responsibility() {
+        List<Member> live =
+                replica.members.all().stream().filter(Member::isLive).toList();
+        // A node that is cut off must not end, by its own clock, the values of writers that are running.
+        boolean takesOver = (!replica.isJoining || replica.isColdStart)
+                && live.size() >= replica.members.minLive()
+                && live.getFirst().name().equals(replica.nodeStateOrigin.node());
+        if (!takesOver) return this::isLocal;
+        Set<Origin> running = new HashSet<>();
+        for (Member member : live) running.add(new Origin(member.name(), member.generation(), true));
+        return origin -> isLocal(origin) || origin.shared() && !running.contains(origin);
+    }
+
+    private void purge(StateKey key, Predicate<Origin> isResponsible) {
+        Entry entry = store.visible.get(key);
+        List<Sibling> purged = new ArrayList<>(entry.siblings());
+        purged.removeIf(sibling -> !sibling.isExpired() || !isResponsible.test(sibling.origin()));
+        if (purged.isEmpty()) return;
+        // A value that won leaves a delete in its place. Older writes lose against that, and it tells members with a
+        // slower clock that this was an expiry. The values that had lost go with it.
+        boolean leavesDelete = (Namespaces.isLww(key) || !key.isShared()) && purged.contains(entry.latest());
+        Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
+        store.purge(origin, key, leavesDelete ? entry.siblings() : purged, leavesDelete ? entry.latest() : null);
+        replica.onLocalWrite(origin);
+    }
+}
