@@ -1,10 +1,11 @@
 package dev.grapevine.state;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /**
@@ -20,11 +21,15 @@ import java.util.function.Predicate;
 final class Expiry {
     private static final int MAX_KEYS_PER_INPUT = 1_000; // so that probes are answered in between
     private static final long MAX_SLEEP_MILLIS = 1_000; // the wall clock may step meanwhile
-    private static final long TAKEOVER_NANOS = 10_000_000_000L; // a value may arrive before the news of its writer
+    private static final long SAMPLE_NANOS = 500_000_000L;
+    private static final long TAKEOVER_NANOS = 10_000_000_000L;
 
     private final StateReplica replica;
     private final StateStore store;
     private final Deadlines deadlines;
+    private final Map<Origin, Long> lastLiveNanos = new HashMap<>(); // of recent writers; the order does not matter
+    private long sampledNanos = Long.MIN_VALUE / 2;
+    private long standsInSinceNanos;
 
     Expiry(StateReplica replica) {
         this.replica = replica;
@@ -37,11 +42,9 @@ final class Expiry {
         if (deadlines.isEmpty()) return;
         int remaining = MAX_KEYS_PER_INPUT;
         for (StateKey key; remaining > 0 && (key = deadlines.firstDue()) != null; remaining--) hide(key);
-        Predicate<Origin> isResponsible = null;
-        for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--) {
-            if (isResponsible == null) isResponsible = responsibility();
-            purge(key, isResponsible);
-        }
+        sampleMembers();
+        for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--)
+            purge(key, this::isResponsibleFor);
         long sleepNanos = remaining == 0 ? 1 : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
         replica.timers.set(StateReplica.Timer.EXPIRE_VALUES, replica.nowNanos + sleepNanos);
     }
@@ -63,18 +66,30 @@ final class Expiry {
         return origin.equals(replica.sharedOrigin) || origin.equals(replica.nodeStateOrigin);
     }
 
-    /** Returns the origins whose values this node purges. */
-    private Predicate<Origin> responsibility() {
+    /**
+     * Notes which writers run, and whether this node stands in for the others. Both must last: while a partition begins or
+     * heals, a node briefly takes running writers for failed, and must not end their values by its own clock.
+     */
+    private void sampleMembers() {
+        long now = replica.nowNanos;
+        if (now - sampledNanos < SAMPLE_NANOS) return;
         List<Member> live =
                 replica.members.all().stream().filter(Member::isLive).toList();
-        // A node that is cut off must not end, by its own clock, the values of writers that are running.
-        boolean takesOver = (!replica.isJoining || replica.isColdStart)
-                && live.size() >= replica.members.minLive()
+        boolean standsIn = (!replica.isJoining || replica.isColdStart)
+                && live.stream()
+                                .filter(member -> member.status() == Status.ALIVE)
+                                .count()
+                        >= replica.members.minLive()
                 && live.getFirst().name().equals(replica.nodeStateOrigin.node());
-        if (!takesOver) return this::isLocal;
-        Set<Origin> running = new HashSet<>();
-        for (Member member : live) running.add(new Origin(member.name(), member.generation(), true));
-        return origin -> isLocal(origin) || origin.shared() && !running.contains(origin);
+        if (!standsIn || now - sampledNanos > TAKEOVER_NANOS) standsInSinceNanos = now;
+        sampledNanos = now;
+        for (Member member : live) lastLiveNanos.put(new Origin(member.name(), member.generation(), true), now);
+        lastLiveNanos.values().removeIf(liveNanos -> now - liveNanos > TAKEOVER_NANOS);
+    }
+
+    private boolean isResponsibleFor(Origin origin) {
+        boolean isOrphan = origin.shared() && !lastLiveNanos.containsKey(origin);
+        return isLocal(origin) || isOrphan && sampledNanos - standsInSinceNanos >= TAKEOVER_NANOS;
     }
 
     private void purge(StateKey key, Predicate<Origin> isResponsible) {

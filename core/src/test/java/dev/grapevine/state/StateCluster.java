@@ -310,7 +310,7 @@ final class StateCluster {
         submit(node, new StateCommand.AwaitReplication(update, members));
     }
 
-    private void submit(int node, StateCommand command) {
+    void submit(int node, StateCommand command) {
         pendingCommands.put(lastCommandId, command);
         inject(node, new Input.CommandReceived<>(lastCommandId, command));
     }

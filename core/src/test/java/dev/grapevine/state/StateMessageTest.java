@@ -33,6 +33,10 @@ public class StateMessageTest {
         List<KeyedEntry> entries = List.of(
                 new KeyedEntry(StateKey.shared("lx", "k"), removed),
                 new KeyedEntry(shared, siblings),
+                new KeyedEntry(shared, Entry.ofSingleWrite(new Sibling(A, 7, 0, small.value(), 1L << 41, false))),
+                new KeyedEntry(
+                        nodeStateKey,
+                        Entry.ofSingleWrite(new Sibling(NODE_STATE, 1, 0, Value.DELETED, 1L << 41, false))),
                 new KeyedEntry(nodeStateKey, tombstone),
                 new KeyedEntry(shared, Entry.ABSENT));
         ContentId id = Content.of(new byte[5000]).id();

@@ -27,7 +27,11 @@ class StorageCodecTest {
         Sibling large = new Sibling(B, 5, 1L << 40, Value.of(new byte[5000]));
         Value absent = Value.absent(Content.of(new byte[6000]).id());
         Sibling delete = new Sibling(A, 6, 1L << 40, Value.DELETED);
+        Sibling expiring = new Sibling(A, 7, 1L << 40, small.value(), 1L << 41, false);
         return List.of(
+                saved(StateKey.shared("lx", "expiring"), Entry.ofSingleWrite(expiring)),
+                saved(StateKey.shared("lx", "expired"), Entry.ofSingleWrite(expiring.asExpired())),
+                saved(StateKey.shared("lx", "purged"), Entry.ofSingleWrite(expiring.asPurged())),
                 saved(StateKey.shared("mö", "short"), Entry.ofSingleWrite(small)),
                 saved(
                         StateKey.shared("mx", "k"),

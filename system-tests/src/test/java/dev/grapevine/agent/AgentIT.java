@@ -196,6 +196,28 @@ class AgentIT {
     }
 
     @Test
+    void aKeyWithATtlExpiresAndWakesItsWatchers() throws Exception {
+        Agent a = start("a", Map.of());
+        awaitBody(a, "/v1/state", "\"ready\":true");
+        put(a, "/v1/kv/long?ttl=1h", "x");
+        put(a, "/v1/kv/short?ttl=500ms", "x");
+        for (HttpResponse<String> read = get(a, "/v1/kv/short"); read.statusCode() != 404; ) {
+            HttpRequest watch =
+                    request(a, "/v1/kv/short?wait=5m&index=" + index(read)).build();
+            read = http.sendAsync(watch, BodyHandlers.ofString()).get(30, TimeUnit.SECONDS);
+        }
+        assertThat(get(a, "/v1/kv/?keys").body()).contains("long").doesNotContain("short");
+        for (String bad : List.of("-1s", "0s", "10", "")) {
+            HttpRequest write = request(a, "/v1/kv/bad?ttl=" + bad)
+                    .PUT(HttpRequest.BodyPublishers.noBody())
+                    .build();
+            HttpResponse<String> refused = http.send(write, BodyHandlers.ofString());
+            assertThat(refused.statusCode()).as(bad).isEqualTo(400);
+            assertThat(refused.body()).startsWith("ttl must be");
+        }
+    }
+
+    @Test
     void aCrashedAgentRestoresOnlyPersistentRegistrations(@TempDir Path directory) throws Exception {
         Agent b = start("b", Map.of());
         Map<String, Object> settings = Map.of(

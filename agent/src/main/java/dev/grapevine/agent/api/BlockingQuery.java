@@ -152,7 +152,7 @@ final class BlockingQuery {
         return System.nanoTime() + Math.min((wait.isPositive() ? wait : DEFAULT_WAIT).toNanos(), MAX_WAIT.toNanos());
     }
 
-    private static Duration duration(Request request, String name) {
+    static Duration duration(Request request, String name) {
         String text = request.query(name);
         try {
             return Duration.ofNanos(GoDuration.parse(text));

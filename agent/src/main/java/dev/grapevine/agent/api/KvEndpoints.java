@@ -8,6 +8,7 @@ import dev.grapevine.agent.http.Response;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -21,7 +22,8 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Consul's {@code /v1/kv} on a last-writer-wins map. Operations that need consensus, such as check-and-set, are
- * rejected. A stored value is the client's 64-bit flags followed by its data.
+ * rejected. A stored value is the client's 64-bit flags followed by its data. The {@code ttl} parameter of a write is an
+ * extension that Consul does not have.
  */
 final class KvEndpoints {
     private static final String ALL_KEYS = "/kv";
@@ -67,12 +69,14 @@ final class KvEndpoints {
         String key = request.pathParam();
         requireKey(key);
         String flags = request.query("flags");
+        Duration ttl = request.has("ttl") ? timeToLive(request) : null;
         byte[] body = request.body();
         try {
             ByteBuffer stored = ByteBuffer.allocate(Long.BYTES + body.length)
                     .putLong(flags.isEmpty() ? 0 : Long.parseUnsignedLong(flags))
                     .put(body);
-            map.put(key, stored.array()).get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            (ttl == null ? map.put(key, stored.array()) : map.put(key, stored.array(), ttl))
+                    .get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             onChanged(key);
         } catch (NumberFormatException e) {
             throw new HttpException(400, "flags must be an unsigned 64-bit integer: '" + flags + "'");
@@ -82,6 +86,12 @@ final class KvEndpoints {
                     String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
         }
         return Consul.json(true);
+    }
+
+    private static Duration timeToLive(Request request) {
+        Duration ttl = BlockingQuery.duration(request, "ttl");
+        if (!ttl.isPositive()) throw new HttpException(400, "ttl must be positive: '" + request.query("ttl") + "'");
+        return ttl;
     }
 
     Response delete(Request request) throws ExecutionException, InterruptedException, TimeoutException {

@@ -1,0 +1,280 @@
+package dev.grapevine.testkit;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
+import dev.grapevine.MultiValueMap;
+import dev.grapevine.NodeState;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Values with a time to live. */
+class ExpiryTest {
+    private static final long HOUR_MILLIS = 3_600_000;
+    private static final Duration TTL = ofSeconds(30);
+
+    private final SimulatedCluster cluster = SimulatedCluster.of(3, 1);
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private LwwMap map(int node) {
+        return cluster.node(node).state().lwwMap("m");
+    }
+
+    private MultiValueMap siblings(int node) {
+        return cluster.node(node).state().multiValueMap("m");
+    }
+
+    private NodeState nodeState(int node) {
+        return cluster.node(node).state().nodeState();
+    }
+
+    private void setClock(int node, long offsetMillis) {
+        cluster.simulation().setWallOffset(cluster.host(node), offsetMillis);
+    }
+
+    private void useDisks(Path directory) {
+        cluster.settings(node -> Grapevine.builder("n" + node).dataDirectory(directory.resolve("n" + node)));
+    }
+
+    /** Writes one value of each type. */
+    private void putAll(int node, int bytes) {
+        map(node).put("k", new byte[bytes], TTL);
+        siblings(node).put("k", new byte[bytes], TTL);
+        cluster.await(nodeState(node).put("k", new byte[bytes], TTL));
+    }
+
+    private int size(int node) {
+        return cluster.node(node).state().status().size();
+    }
+
+    private List<Integer> sizes() {
+        return cluster.up().stream().map(node -> node.state().status().size()).toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100_000})
+    void valuesEndAtTheirDeadlineAndListenersAreToldOnce(int bytes) {
+        cluster.awaitJoined();
+        setClock(2, -5_000); // learns of the expiry from the writer
+        List<String> told = new ArrayList<>();
+        for (int node = 0; node < 3; node++) {
+            map(node).listen("", change -> told.add(describe(change.bytes(), change.expired())));
+            nodeState(node).listen("", change -> told.add(describe(change.bytes(), change.expired())));
+            siblings(node)
+                    .listen(
+                            "",
+                            change -> told.add(
+                                    "siblings " + change.current().values().size()));
+        }
+        putAll(0, bytes);
+        cluster.runFor(TTL.minusMillis(50));
+        assertThat(sizes()).containsOnly(3);
+        assertThat(told).hasSize(9).containsOnly("value", "siblings 1");
+        told.clear();
+
+        cluster.runFor(ofMillis(100));
+        assertThat(sizes()).containsOnly(0);
+        assertThat(map(1).get("k")).isEmpty();
+        assertThat(map(1).keys()).isEmpty();
+        assertThat(siblings(1).keys()).isEmpty();
+        assertThat(nodeState(1).of(cluster.node(0).name())).isEmpty();
+        cluster.runFor(ofMinutes(21));
+        assertThat(told).hasSize(9).containsOnly("expired", "siblings 0");
+    }
+
+    private static String describe(byte[] bytes, boolean expired) {
+        return expired ? "expired" : bytes == null ? "deleted" : "value";
+    }
+
+    @Test
+    void theNextWriteReplacesTheDeadline() {
+        cluster.awaitJoined();
+        List<Boolean> expired = new ArrayList<>();
+        map(2).listenToKey("deleted", change -> expired.add(change.expired()));
+        for (String key : List.of("renewed", "permanent", "deleted")) map(0).put(key, "1", TTL);
+        cluster.runFor(ofSeconds(20));
+        map(1).put("renewed", "1", TTL);
+        map(1).put("permanent", "1");
+        map(1).remove("deleted");
+        cluster.runFor(ofSeconds(20));
+        assertThat(map(0).keys()).containsExactly("permanent", "renewed");
+        cluster.runFor(ofSeconds(11));
+        assertThat(map(0).keys()).containsExactly("permanent");
+        assertThat(expired).containsExactly(false, false);
+    }
+
+    @Test
+    void aReturningMemberLosesItsOlderWriteAndKeepsItsNewerOne() {
+        cluster.awaitJoined();
+        Fault partition = cluster.partition(2);
+        map(2).put("older", "permanent");
+        siblings(2).put("k", "permanent");
+        cluster.runFor(ofSeconds(1));
+        map(0).put("older", "expiring", TTL);
+        map(0).put("newer", "expiring", TTL);
+        siblings(0).put("k", "expiring", TTL);
+        cluster.runFor(ofSeconds(1));
+        map(2).put("newer", "permanent");
+        cluster.runFor(ofMinutes(25));
+        partition.heal();
+        for (Duration wait : List.of(ofMinutes(2), ofMinutes(25))) {
+            cluster.runFor(wait);
+            for (int node = 0; node < 3; node++) {
+                assertThat(map(node).keys()).containsExactly("newer");
+                assertThat(siblings(node).get("k").asStrings()).containsExactly("permanent");
+            }
+        }
+    }
+
+    @Test
+    void anExpiredSiblingHidesNoOtherOne() {
+        cluster.awaitJoined();
+        MultiValueMap.Read nothing = siblings(0).get("k");
+        siblings(0).put("k", "permanent", nothing);
+        siblings(0).put("k", "expiring", nothing, TTL);
+        cluster.runFor(ofSeconds(1));
+        setClock(1, HOUR_MILLIS);
+        cluster.runFor(ofSeconds(2));
+        assertThat(siblings(1).keys()).containsExactly("k");
+        assertThat(siblings(1).get("k").asStrings()).containsExactly("permanent");
+        assertThat(siblings(2).get("k").asStrings()).hasSize(2);
+        cluster.runFor(TTL);
+        assertThat(siblings(2).get("k").asStrings()).containsExactly("permanent");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100_000})
+    void aClockThatIsAheadAffectsNoOtherMember(int bytes) {
+        cluster.awaitJoined();
+        setClock(0, HOUR_MILLIS);
+        Fault indirect = cluster.disconnect(1, 2);
+        putAll(1, bytes);
+        cluster.runFor(ofSeconds(5));
+        indirect.heal();
+        cluster.add();
+        cluster.runFor(ofSeconds(20));
+        assertThat(sizes()).containsExactly(0, 3, 3, 3);
+        assertThat(cluster.up().stream()
+                        .map(node -> node.state().status().digest())
+                        .distinct())
+                .hasSize(1);
+        cluster.runFor(ofSeconds(6));
+        assertThat(sizes()).containsOnly(0);
+
+        setClock(0, 0);
+        putAll(1, bytes);
+        cluster.runFor(ofSeconds(2));
+        assertThat(sizes()).containsOnly(3);
+    }
+
+    @Test
+    void aMemberThatIsCutOffEndsNothingForTheOthers() {
+        cluster.awaitJoined();
+        map(1).put("k", "v", ofMinutes(30));
+        cluster.runFor(ofSeconds(1));
+        Fault partition = cluster.partition(0);
+        setClock(0, HOUR_MILLIS);
+        cluster.runFor(ofMinutes(1));
+        partition.heal();
+        cluster.runFor(ofMinutes(2));
+        assertThat(sizes()).containsExactly(0, 1, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100_000})
+    void aRestartKeepsTheDeadlines(int bytes, @TempDir Path directory) {
+        useDisks(directory);
+        cluster.awaitJoined();
+        nodeState(0).put("k", "permanent");
+        nodeState(0).put("kept", "expiring", TTL);
+        cluster.runFor(ofSeconds(1));
+        nodeState(0).put("kept", "permanent");
+        putAll(0, bytes);
+        cluster.runFor(ofSeconds(10));
+        for (int node = 0; node < 3; node++) cluster.crash(node);
+        for (int node = 0; node < 3; node++) cluster.start(node);
+        cluster.runFor(ofSeconds(19));
+        assertThat(sizes()).containsOnly(4);
+        cluster.runFor(ofSeconds(2));
+        assertThat(sizes()).containsOnly(1);
+
+        cluster.crash(0);
+        setClock(0, -HOUR_MILLIS);
+        cluster.start(0);
+        assertThat(size(0)).isEqualTo(1);
+        assertThat(nodeState(0).getString("n0", "kept")).hasValue("permanent");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClockThatStepsBackRevivesNothing(boolean isDownAtDeadline, @TempDir Path directory) {
+        useDisks(directory);
+        cluster.awaitJoined();
+        putAll(0, 1);
+        cluster.runFor(ofSeconds(1));
+        cluster.crash(0); // so nobody purges
+        cluster.crash(2);
+        if (isDownAtDeadline) cluster.crash(1);
+        cluster.runFor(TTL);
+        if (isDownAtDeadline) cluster.start(1);
+        assertThat(size(1)).isZero();
+        setClock(1, -HOUR_MILLIS);
+        cluster.always("nothing returns", ofSeconds(3), () -> size(1) == 0);
+        cluster.crash(1);
+        cluster.start(1);
+        cluster.always("nothing returns from disk", ofSeconds(3), () -> size(1) == 0);
+    }
+
+    @Test
+    void expiredValuesMakeRoomAlsoIfTheirWriterIsGone() {
+        cluster.settings(node -> Grapevine.builder("n" + node).heapBytes(64 << 20)); // 16 MiB of values
+        cluster.awaitJoined();
+        for (int writer : new int[] {1, 0, 2}) {
+            for (int i = 0; i < 3; i++) {
+                byte[] value = new byte[(4 << 20) + i];
+                cluster.await(cluster.await(map(writer).put(writer + "/" + i, value, TTL))
+                        .replicatedToAll());
+            }
+            if (writer == 0) cluster.crash(0);
+            cluster.runFor(TTL.plusSeconds(writer == 0 ? 12 : 1));
+        }
+    }
+
+    @Test
+    void manyValuesEndAtOnce() {
+        cluster.awaitJoined();
+        for (int i = 0; i < 5000; i++) map(0).put("k" + i, "v", TTL);
+        cluster.runFor(TTL.minusSeconds(1));
+        assertThat(sizes()).containsOnly(5000);
+        cluster.runFor(ofSeconds(2));
+        assertThat(sizes()).containsOnly(0);
+    }
+
+    @Test
+    void aTimeOutOfRangeIsRejectedAtTheCall() {
+        for (Duration bad : List.of(Duration.ZERO, ofSeconds(-1), ChronoUnit.FOREVER.getDuration()))
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> map(0).put("k", "v", bad))
+                    .withMessageStartingWith("timeToLive must be positive");
+        cluster.await(map(0).put("k", "v", Duration.ofNanos(1)));
+        cluster.runFor(ofMillis(2));
+        assertThat(map(0).get("k")).isEmpty();
+    }
+}
