@@ -137,7 +137,12 @@ public final class LwwMap {
     Subscription listenToEntries(Predicate<String> keys, BiConsumer<Change, Entry> listener) {
         return replica.listen(namespace, keys, change -> {
             if (!isSame(change.before(), change.after()))
-listener.accept(new Change(change.key().name(), change.after().latestValue(), change.after().hasExpired()), change.after());
+                listener.accept(
+                        new Change(
+                                change.key().name(),
+                                change.after().latestValue(),
+                                change.after().hasExpired()),
+                        change.after());
         });
     }
 

@@ -36,7 +36,7 @@ public final class MultiValueMap {
         private Read(@Nullable Entry entry) {
             context = entry == null ? VersionVector.EMPTY : entry.context();
             if (entry != null)
-for (Sibling sibling : entry.liveSiblings()) {
+                for (Sibling sibling : entry.liveSiblings()) {
                     values.add(sibling.value().bytes().clone());
                     origins.add(sibling.origin());
                 }
