@@ -37,6 +37,21 @@
   <build>
     <plugins>
       <plugin>
+        <!-- Tests tagged "alone" check promises about time, so they do not share the machine with the others. -->
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default</id>
+            <configuration><excludedGroups>alone,${test.excludedGroups}</excludedGroups></configuration>
+          </execution>
+          <execution>
+            <id>alone</id>
+            <goals><goal>integration-test</goal></goals>
+            <configuration><groups>alone</groups><forkCount>1</forkCount></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Writes target/site/jacoco-aggregate/index.html -->
         <groupId>org.jacoco</groupId><artifactId>jacoco-maven-plugin</artifactId>
         <executions>

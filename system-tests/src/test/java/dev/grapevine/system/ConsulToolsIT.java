@@ -7,7 +7,6 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -64,12 +63,6 @@ class ConsulToolsIT {
                 .ignoreExceptions();
     }
 
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
-    }
-
     private static String get(int port, String path) throws IOException, InterruptedException {
         return HTTP.send(
                         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
@@ -87,7 +80,7 @@ class ConsulToolsIT {
             agent.register("{\"Name\": \"web\", \"ID\": \"web-%d\", \"Address\": \"10.1.0.%d\", \"Port\": 80}"
                     .formatted(i, i));
         await().until(() -> agent.lookUp("web").size() == 100);
-        int stats = freePort();
+        int stats = Ports.free();
         Files.writeString(directory.resolve("haproxy.cfg"), """
                 defaults
                   mode http
@@ -147,7 +140,7 @@ class ConsulToolsIT {
             exchange.close();
         });
         backend.start();
-        int port = freePort();
+        int port = Ports.free();
         try (ChildProcess proxy = new ChildProcess(command(
                 traefik,
                 "--entrypoints.web.address=127.0.0.1:" + port,
@@ -170,7 +163,7 @@ class ConsulToolsIT {
     @Test
     void nomadPlacesAndRegistersAService() throws Exception {
         String nomad = Prerequisites.condaProgram("nomad");
-        int port = freePort();
+        int port = Ports.free();
         agent.put("/v1/kv/shop/color", "blue");
         Files.writeString(directory.resolve("agent.hcl"), """
                 disable_update_check = true
@@ -183,7 +176,7 @@ class ConsulToolsIT {
                   cpu_total_compute = 2000
                   options = { "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean" }
                 }
-                """.formatted(port, freePort(), freePort()));
+                """.formatted(port, Ports.free(), Ports.free()));
         Files.writeString(directory.resolve("shop.hcl"), """
                 job "shop" {
                   group "shop" {

@@ -2,6 +2,7 @@ package dev.grapevine.bitcoin.node;
 
 import static dev.grapevine.system.Conditions.within;
 
+import dev.grapevine.system.Ports;
 import dev.grapevine.system.Prerequisites;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
@@ -41,14 +41,6 @@ final class RealPeer implements AutoCloseable {
         this.rpcPort = rpcPort;
         this.walletPort = walletPort;
         this.process = process;
-    }
-
-    static int freePort() {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return free.getLocalPort();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     /** Copies a peer's files from the test resources, and installs it unless {@code artifact} exists. */
@@ -110,9 +102,9 @@ final class RealPeer implements AutoCloseable {
     /** Starts a bcoin node that connects only to {@code peerPort}, unless that is 0. */
     static RealPeer bcoin(int peerPort) {
         Path folder = installBcoin();
-        int port = freePort();
-        int rpc = freePort();
-        int wallet = freePort();
+        int port = Ports.free();
+        int rpc = Ports.free();
+        int wallet = Ports.free();
         Process process = start(
                 folder,
                 Map.of("BCOIN_NETWORK", "regtest", "NODE_BACKEND", "js"),
@@ -142,8 +134,8 @@ final class RealPeer implements AutoCloseable {
     /** Starts a btcd node that connects to {@code peerPort}. */
     static RealPeer btcd(int peerPort) {
         Path folder = installBtcd();
-        int port = freePort();
-        int rpc = freePort();
+        int port = Ports.free();
+        int rpc = Ports.free();
         Path data = folder.resolve("data" + port);
         Process process = start(
                 folder,

@@ -3,13 +3,13 @@ package dev.grapevine.cli.inspect;
 import static dev.grapevine.system.Conditions.within;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.system.Ports;
 import dev.grapevine.system.Prerequisites;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.File;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -97,9 +97,7 @@ final class RealCassandra implements AutoCloseable {
                 "storage_port: " + port,
                 "endpoint_snitch: SimpleSnitch"));
         Collections.addAll(this.yaml, yaml);
-        try (ServerSocket free = new ServerSocket(0)) {
-            jmxPort = free.getLocalPort();
-        }
+        jmxPort = Ports.free();
     }
 
     /** Runs the node on another host, where JMX is on the usual port and requires a login. */

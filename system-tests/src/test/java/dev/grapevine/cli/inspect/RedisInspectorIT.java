@@ -10,8 +10,8 @@ import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
+import dev.grapevine.system.Ports;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -162,10 +162,7 @@ class RedisInspectorIT {
                 keys.store().getKey("a", TestKeys.PASSWORD.toCharArray()).getEncoded());
         Path certificate =
                 pem(folder, "CERTIFICATE", keys.store().getCertificate("a").getEncoded());
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.free();
         // Redis drops a bus link whose handshake exceeds the node timeout, as a cold JVM's TLS handshake does with the
         // 1 s of the other tests. This one is not about timeouts, so it uses Redis' default.
         Jedis server = servers.start(

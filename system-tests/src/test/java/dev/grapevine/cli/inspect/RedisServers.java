@@ -4,13 +4,13 @@ import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cli.Main;
+import dev.grapevine.system.Ports;
 import dev.grapevine.system.Prerequisites;
 import dev.grapevine.system.TestNetwork;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +27,6 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 final class RedisServers implements AutoCloseable {
     static final int BUS_OFFSET = 10_000;
     private static final int SLOTS = 16_384;
-    private static final int MAX_PORT = 55_000; // the bus port is 10,000 higher
 
     private final String executable;
     private final List<String> options;
@@ -65,10 +64,8 @@ final class RedisServers implements AutoCloseable {
     Jedis start(String... extraOptions) throws IOException, InterruptedException {
         int port;
         do {
-            try (ServerSocket free = new ServerSocket(0)) {
-                port = free.getLocalPort();
-            }
-        } while (port > MAX_PORT || !isFree(port + BUS_OFFSET));
+            port = Ports.free();
+        } while (!Ports.isFree(port + BUS_OFFSET));
         Path directory = Files.createDirectory(folder.resolve("" + port));
         int host = servers.size() + 1;
         String ip = network == null ? "127.0.0.1" : network.address(host);
@@ -148,14 +145,6 @@ final class RedisServers implements AutoCloseable {
         replica.clusterReplicate(id);
         await(() -> replica.info("replication").contains("master_link_status:up"));
         return replica;
-    }
-
-    private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port)) {
-            return socket.isBound();
-        } catch (IOException e) {
-            return false;
-        }
     }
 
     /** Kills the servers at the same moment. */

@@ -4,8 +4,8 @@ import static dev.grapevine.cli.inspect.RedisServers.inspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cli.inspect.RedisServers.Result;
+import dev.grapevine.system.Ports;
 import dev.grapevine.system.Prerequisites;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,10 +41,7 @@ class RedisTlsIT {
     private int start(RedisServers servers, String name, List<Jedis> started) throws Exception {
         openssl("ecparam -name prime256v1 -genkey -out " + name + ".key");
         issue(name);
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.free();
         started.add(servers.start(
                 "--tls-port",
                 "" + port,

@@ -8,6 +8,7 @@ import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcMember;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.system.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -183,7 +184,7 @@ class AgentParityIT {
             String name = "locked-" + kind;
             String ip = fixture.ip(10 + kind.ordinal());
             SerfProcess agent = SerfProcess.start(
-                    kind, name, ip, LoopbackAgents.freePort(), fixture.folder.resolve(name), "-config-file=" + config);
+                    kind, name, ip, Ports.free(), fixture.folder.resolve(name), "-config-file=" + config);
             try (agent) {
                 agent.awaitOutput("Log data will now stream in", TIMEOUT);
                 for (SerfProcess.Kind client : SerfProcess.Kind.values()) {
@@ -305,7 +306,7 @@ class AgentParityIT {
     @Execution(ExecutionMode.CONCURRENT)
     void anInterfaceGivesTheSameAddressToBothAndAnAdvertisedOneIsShown() throws Exception {
         for (SerfProcess.Kind kind : SerfProcess.Kind.values()) {
-            int port = LoopbackAgents.freePort();
+            int port = Ports.free();
             SerfProcess agent = fixture.startAt(
                     1, kind, "agent-" + kind, "-bind=0.0.0.0:" + port, "-iface=lo", "-advertise=127.0.0.77:7000");
             agent.awaitOutput("Using interface 'lo' address '127.0.0.1'", TIMEOUT);

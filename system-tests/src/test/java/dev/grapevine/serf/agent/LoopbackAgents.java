@@ -1,5 +1,6 @@
 package dev.grapevine.serf.agent;
 
+import dev.grapevine.system.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -63,16 +64,10 @@ final class LoopbackAgents implements AutoCloseable {
     }
 
     private SerfProcess launchAt(int host, SerfProcess.Kind kind, String name, String... flags) throws IOException {
-        SerfProcess process = SerfProcess.start(kind, name, ip(host), freePort(), folder.resolve(name + ".log"), flags);
+        SerfProcess process =
+                SerfProcess.start(kind, name, ip(host), Ports.free(), folder.resolve(name + ".log"), flags);
         started.add(process);
         return process;
-    }
-
-    /** Returns a loopback port that is currently free. */
-    static int freePort() throws IOException {
-        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            return probe.getLocalPort();
-        }
     }
 
     @Override

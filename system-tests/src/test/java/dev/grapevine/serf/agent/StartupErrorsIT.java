@@ -2,6 +2,7 @@ package dev.grapevine.serf.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.system.Ports;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.DatagramSocket;
@@ -121,7 +122,7 @@ class StartupErrorsIT {
     void rejectsInvalidMdnsSettings(String flags, String message) throws Exception {
         StringWriter out = new StringWriter();
         List<String> args = new ArrayList<>(List.of("agent", "-node=n", "-bind=127.0.0.98:0"));
-        args.add("-rpc-addr=127.0.0.1:" + LoopbackAgents.freePort());
+        args.add("-rpc-addr=127.0.0.1:" + Ports.free());
         args.addAll(List.of(flags.split(" ")));
         int status = SerfMain.run(new PrintWriter(out), new PrintWriter(out), Map.of(), args);
         assertThat(out.toString()).endsWith("==> " + message + "\n");
@@ -130,7 +131,7 @@ class StartupErrorsIT {
 
     private static void assertSameError(List<String> flags) throws Exception {
         List<String> args = new ArrayList<>(List.of("agent", "-node=n", "-bind=127.0.0.98:0"));
-        args.add("-rpc-addr=127.0.0.1:" + LoopbackAgents.freePort());
+        args.add("-rpc-addr=127.0.0.1:" + Ports.free());
         args.addAll(flags);
         SerfProcess.Result expected = SerfProcess.runAt("", SerfProcess.Kind.REAL, args.toArray(String[]::new));
         StringWriter out = new StringWriter();

@@ -1,9 +1,8 @@
 package dev.grapevine.system.consul;
 
+import dev.grapevine.system.Ports;
 import dev.grapevine.system.Prerequisites;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +27,7 @@ final class RealConsul implements AutoCloseable {
         String program = Prerequisites.condaProgram("consul");
         Path log = directory.resolve("consul.log");
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            Side side = new Side(freePort(), freePort(), directory);
+            Side side = new Side(Ports.free(), Ports.free(), directory);
             String settings = """
                     ports { http = %d, dns = %d, server = %d, serf_lan = %d, serf_wan = %d, grpc = -1 }
                     performance { leave_drain_time = "1ms" }
@@ -36,7 +35,7 @@ final class RealConsul implements AutoCloseable {
                     encrypt = "%s"
                     disable_update_check = true
                     log_level = "info"
-                    """.formatted(side.httpPort, side.dnsPort, freePort(), freePort(), freePort(), KEY);
+                    """.formatted(side.httpPort, side.dnsPort, Ports.free(), Ports.free(), Ports.free(), KEY);
             Process process = new ProcessBuilder(program, "agent", "-dev", "-node=n1", "-hcl", settings)
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile())
@@ -48,12 +47,6 @@ final class RealConsul implements AutoCloseable {
             consul.close();
         }
         throw new IOException("Consul did not start:\n" + Files.readString(log));
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     Side side() {

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The rows of {@code docs/networking.md} on a real kernel, with network namespaces, nftables and HAProxy. On each,
  * every feature works within ten seconds, and {@code grapevine doctor} names what is degraded.
  */
+@Tag("alone")
 @Timeout(180)
 class NetworksIT {
     private static final String INPUT = "filter hook input priority 0";
@@ -102,6 +103,7 @@ class NetworksIT {
     }
 
     @Test
+    @Tag("long")
     void sidecarsAndTcpOnly(@TempDir Path folder) throws Exception {
         for (int host : HOSTS) {
             cluster.addSidecar(host, folder);
@@ -114,6 +116,7 @@ class NetworksIT {
 
     /** As with {@code docker run -p 17946:7946}: only the published port is open, and packets leave from another. */
     @Test
+    @Tag("long")
     void portMapping() throws Exception {
         for (int host : HOSTS) {
             network.addChain(

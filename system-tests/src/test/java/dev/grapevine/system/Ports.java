@@ -1,0 +1,34 @@
+package dev.grapevine.system;
+
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Finds ports for programs that cannot choose their own. */
+public final class Ports {
+    // Below the ephemeral range, from which the connections of other tests take ports while a program is starting.
+    // Redis also needs the port that is 10,000 higher.
+    private static final int FIRST = 12_000;
+    private static final int COUNT = 10_000;
+    private static final AtomicInteger NEXT =
+            new AtomicInteger(ThreadLocalRandom.current().nextInt(COUNT));
+
+    private Ports() {}
+
+    /** Returns a TCP port that is free now, and that this JVM has not returned recently. */
+    public static int free() {
+        while (true) {
+            int port = FIRST + NEXT.getAndIncrement() % COUNT;
+            if (isFree(port)) return port;
+        }
+    }
+
+    public static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port)) {
+            return socket.isBound();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}
