@@ -3,11 +3,14 @@ module dev.grapevine.spring {
     requires static org.jspecify;
     requires transitive dev.grapevine;
     requires org.slf4j;
+    requires spring.aop;
     requires spring.beans;
     requires transitive spring.boot;
     requires spring.boot.autoconfigure;
     requires transitive spring.context;
     requires transitive spring.core;
+    requires static dev.grapevine.caffeine;
+    requires static spring.context.support;
     requires static com.fasterxml.jackson.annotation;
     requires static dev.grapevine.micrometer;
     requires static spring.boot.actuator;

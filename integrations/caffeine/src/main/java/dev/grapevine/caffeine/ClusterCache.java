@@ -138,6 +138,11 @@ public final class ClusterCache<K, V> implements AutoCloseable {
         if (clock.lastEviction(id) > stamp) cache.invalidate(key); // that eviction may have looked before the put
     }
 
+    /** Removes what a {@code LoadingCache} has loaded by itself, if the key has been evicted since the stamp was taken. */
+    public void discardIfEvicted(K key, long stamp) {
+        if (clock.now() != stamp && clock.lastEviction(idOf(key)) > stamp) cache.invalidate(key);
+    }
+
     /**
      * Evicts a key on all members, and caches here the value that was written to the source, unless another eviction
      * since the stamp suggests that it has been overwritten.
@@ -189,10 +194,11 @@ public final class ClusterCache<K, V> implements AutoCloseable {
             return;
         }
         clock.evict(id, 0);
-        Object key = KeyIds.toKey(id);
+        @SuppressWarnings("unchecked") // a key of another type is merely absent
+        K key = (K) KeyIds.toKey(id);
         if (key == null)
             cache.asMap().keySet().removeIf(candidate -> idOf(candidate).equals(id));
-        else cache.asMap().remove(key);
+        else cache.invalidate(key);
     }
 
     private void clear() {

@@ -1,0 +1,96 @@
+package dev.grapevine.spring;
+
+import dev.grapevine.Grapevine;
+import java.lang.reflect.Modifier;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.caffeine.CaffeineCache;
+import org.springframework.cache.caffeine.CaffeineCacheManager;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheOperationInvocationContext;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.cache.interceptor.CacheableOperation;
+import org.springframework.cache.support.CompositeCacheManager;
+import org.springframework.cache.support.SimpleCacheManager;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.core.PriorityOrdered;
+
+/** Connects the application's Caffeine caches to the cluster, whoever has configured their {@link CacheManager}. */
+final class ClusterCachePostProcessor implements BeanPostProcessor, PriorityOrdered {
+    private final BeanFactory beans;
+    private final Map<CaffeineCache, Cache> connected = new ConcurrentHashMap<>();
+
+    ClusterCachePostProcessor(BeanFactory beans) {
+        this.beans = beans;
+    }
+
+    /** Spring creates the cache interceptor together with the first post-processor that has no priority. */
+    @Override
+    public int getOrder() {
+        return LOWEST_PRECEDENCE;
+    }
+
+    @Override
+    public Object postProcessBeforeInitialization(Object bean, String name) {
+        return bean.getClass() == CacheInterceptor.class ? new Interceptor((CacheInterceptor) bean) : bean;
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (!(bean instanceof CaffeineCacheManager
+                || bean instanceof SimpleCacheManager
+                || bean instanceof CompositeCacheManager)) return bean;
+        if (Modifier.isFinal(bean.getClass().getModifiers())) return bean; // the interceptor still connects its caches
+        ProxyFactory proxy = new ProxyFactory(bean);
+        proxy.setProxyTargetClass(true); // it may be injected by its class
+        proxy.addAdvice((MethodInterceptor) call -> {
+            Object result = call.proceed();
+            return result instanceof Cache cache ? connect(cache) : result;
+        });
+        return proxy.getProxy(bean.getClass().getClassLoader());
+    }
+
+    private Cache connect(Cache cache) {
+        if (!(cache instanceof CaffeineCache local) || cache instanceof ClusterCaffeineCache) return cache;
+        Cache known = connected.get(local);
+        if (known != null) return known;
+        // Outside computeIfAbsent, since creating these beans may ask for a cache.
+        if (beans.getBean(GrapevineCacheProperties.class).local().contains(local.getName())) return cache;
+        Grapevine node = beans.getBean(Grapevine.class);
+        return connected.computeIfAbsent(local, key -> new ClusterCaffeineCache(node, local));
+    }
+
+    /** Tells the caches which annotation uses them: {@code @Cacheable} and {@code @CachePut} both call {@code put}. */
+    private final class Interceptor extends CacheInterceptor {
+        private static final long serialVersionUID = 1;
+
+        Interceptor(CacheInterceptor original) {
+            configure(original::getErrorHandler, original::getKeyGenerator, original::getCacheResolver, null);
+            setCacheOperationSource(original.getCacheOperationSource());
+            setBeanFactory(beans);
+        }
+
+        @Override
+        protected Collection<? extends Cache> getCaches(
+                CacheOperationInvocationContext<CacheOperation> context, CacheResolver resolver) {
+            boolean isLoad = context.getOperation() instanceof CacheableOperation;
+            return super.getCaches(context, resolver).stream()
+                    .map(cache -> forInvocation(cache, isLoad))
+                    .toList();
+        }
+
+        private Cache forInvocation(Cache cache, boolean isLoad) {
+            if (cache instanceof TransactionAwareCacheDecorator deferred)
+                return new TransactionAwareCacheDecorator(forInvocation(deferred.getTargetCache(), isLoad));
+            return connect(cache) instanceof ClusterCaffeineCache shared ? shared.forInvocation(isLoad) : cache;
+        }
+    }
+}
