@@ -5,6 +5,9 @@
   <artifactId>grapevine-spring-boot-starter</artifactId>
   <name>Grapevine Spring Boot starter</name>
   <description>A node as a bean of a Spring Boot application, with health, readiness, an endpoint and metrics.</description>
+  <properties>
+    <jackson.version>3.1.8</jackson.version> <!-- Spring Boot's -->
+  </properties>
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId><version>${spring-boot.version}</version><type>pom</type><scope>import</scope></dependency>
@@ -26,11 +29,16 @@
       <groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId>
       <exclusions><exclusion><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></exclusion></exclusions>
     </dependency>
+    <!-- So does Jackson: version 3 with Spring Boot 4, and version 2 with Spring Boot 3.5. -->
+    <dependency>
+      <groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId>
+      <exclusions><exclusion><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-commons</artifactId><version>${spring-cloud.version}</version><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-loadbalancer</artifactId><version>${spring-cloud.version}</version><optional>true</optional></dependency>
-    <!-- Spring Boot 3.5 comes with Jackson 2. -->
-    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><optional>true</optional></dependency>
     <!-- Spring Boot's health types are annotated with it; the compiler warns otherwise. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><scope>test</scope></dependency>

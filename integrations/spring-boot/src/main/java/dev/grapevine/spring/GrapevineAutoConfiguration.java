@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.GrapevineMetrics;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -14,6 +15,7 @@ import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEn
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 
 /** Starts a node with the application and closes it on shutdown. */
 @AutoConfiguration
@@ -29,6 +31,12 @@ class GrapevineAutoConfiguration {
     @Bean
     NodeLifecycle grapevineLifecycle(Grapevine node) {
         return new NodeLifecycle(node);
+    }
+
+    @Bean
+    ListenerSubscriber grapevineListeners(
+            Grapevine node, ConfigurableListableBeanFactory beans, Environment environment) {
+        return new ListenerSubscriber(node, beans, environment);
     }
 
     @Bean

@@ -1,6 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.SeedProvider;
 import dev.grapevine.runtime.HostName;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
@@ -67,6 +68,7 @@ final class NodeFactory {
         set("bind", properties.bind(), builder::bind);
         set("advertise", properties.advertise(), builder::advertise);
         set("seeds", properties.seeds().toArray(String[]::new), builder::seeds);
+        context.getBeanProvider(SeedProvider.class).orderedStream().forEach(builder::seedProvider);
     }
 
     private void setMembership(Grapevine.Builder builder) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.grapevine.Grapevine;
+import dev.grapevine.SeedProvider;
 import dev.grapevine.Service;
 import java.io.File;
 import java.io.IOException;
@@ -114,5 +115,14 @@ class PropertiesIT {
                     await().until(() -> tasks.get() > 0);
                 });
         assertThat(folder).isNotEmptyDirectory();
+    }
+
+    @Test
+    void seedProvidersAreBeans() {
+        try (Grapevine peer = Grapevine.start("peer")) {
+            application
+                    .withBean(SeedProvider.class, () -> node -> List.of("127.0.0.1:" + peer.port()))
+                    .run(context -> context.getBean(Grapevine.class).awaitMembers(2));
+        }
     }
 }

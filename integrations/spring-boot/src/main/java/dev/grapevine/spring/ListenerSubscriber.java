@@ -1,0 +1,100 @@
+package dev.grapevine.spring;
+
+import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
+import dev.grapevine.Topic;
+import dev.grapevine.TypedTopic;
+import dev.grapevine.jackson.JacksonCodec;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import tools.jackson.core.type.TypeReference;
+
+/** Subscribes the methods that have a {@link GrapevineListener}, once all beans exist. That creates lazy beans too. */
+final class ListenerSubscriber implements SmartInitializingSingleton {
+    private final Grapevine node;
+    private final ConfigurableListableBeanFactory beans;
+    private final Environment environment;
+
+    ListenerSubscriber(Grapevine node, ConfigurableListableBeanFactory beans, Environment environment) {
+        this.node = node;
+        this.beans = beans;
+        this.environment = environment;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        for (String name : beans.getBeanNamesForType(Object.class)) {
+            Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
+            // Spring's own classes have no listeners, and searching them would only slow the start.
+            if (type == null || type.getName().startsWith("org.springframework.")) continue;
+            Map<Method, GrapevineListener> listeners =
+                    MethodIntrospector.selectMethods(type, (MethodIntrospector.MetadataLookup<GrapevineListener>)
+                            method -> AnnotatedElementUtils.findMergedAnnotation(method, GrapevineListener.class));
+            listeners.forEach((method, listener) -> {
+                try {
+                    subscribe(name, type, method, environment.resolveRequiredPlaceholders(listener.value()));
+                } catch (IllegalArgumentException | IllegalStateException e) {
+                    throw new IllegalStateException(
+                            "@GrapevineListener " + type.getName() + "." + method.getName() + ": " + e.getMessage(), e);
+                }
+            });
+        }
+    }
+
+    private void subscribe(String name, Class<?> type, Method method, String topic) {
+        if (ScopedProxyUtils.isScopedTarget(name)) return; // its proxy is a singleton, and is subscribed
+        if (!beans.isSingleton(name)) throw new IllegalArgumentException("the bean must be a singleton");
+        if (method.getParameterCount() != 1) throw new IllegalArgumentException("the method must have one parameter");
+        Object bean = beans.getBean(name);
+        Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
+        ReflectionUtils.makeAccessible(invocable);
+        Consumer<Object> call = argument -> ReflectionUtils.invokeMethod(invocable, bean, argument);
+
+        ResolvableType parameter = ResolvableType.forMethodParameter(method, 0, type);
+        if (parameter.toClass() == Topic.Message.class) node.topic(topic).subscribe(call);
+        else if (parameter.toClass() == TypedTopic.Message.class)
+            node.topic(topic, codecOf(parameter.getGeneric(0))).subscribe(call);
+        else node.topic(topic, codecOf(parameter)).subscribe(message -> call.accept(message.value()));
+    }
+
+    private Codec<?> codecOf(ResolvableType type) {
+        if (type.toClass() == String.class) return Codec.STRING;
+        if (type.toClass() == byte[].class) return Codec.BYTES;
+        Codec<?> bean = beans.<Codec<?>>getBeanProvider(ResolvableType.forClassWithGenerics(Codec.class, type))
+                .getIfAvailable();
+        if (bean != null) return bean;
+        Type target = type.hasGenerics() ? type.getType() : type.toClass();
+        if (isPresent("tools.jackson.databind.ObjectMapper")) return Jackson3.codecOf(target);
+        if (isPresent("com.fasterxml.jackson.databind.ObjectMapper")) return Jackson2Codec.of(target);
+        throw new IllegalArgumentException("add Jackson to the class path, or a bean of the type Codec<" + type + ">");
+    }
+
+    private boolean isPresent(String className) {
+        return ClassUtils.isPresent(className, beans.getBeanClassLoader());
+    }
+
+    /** A class of its own, so that it is loaded only if Jackson 3 is there. */
+    private static final class Jackson3 {
+        static Codec<?> codecOf(Type type) {
+            return JacksonCodec.of(new TypeReference<Object>() {
+                @Override
+                public Type getType() {
+                    return type;
+                }
+            });
+        }
+    }
+}
