@@ -41,9 +41,20 @@ public sealed interface StateCommand extends Command {
         /** The longest time to live: a thousand years. */
         public static final long MAX_TIME_TO_LIVE_MILLIS = 365_250L * 86_400_000;
 
-        public Write {
+        // Not compact, since javac then drops the annotations of the arrays, which other modules need.
+        public Write(
+                StateKey key,
+                byte @Nullable [] value,
+                byte @Nullable [] context,
+                boolean timestamped,
+                long timeToLiveMillis) {
             if (timeToLiveMillis < 0 || timeToLiveMillis > (value == null ? 0 : MAX_TIME_TO_LIVE_MILLIS))
                 throw new IllegalArgumentException("timeToLiveMillis is out of range: " + timeToLiveMillis);
+            this.key = key;
+            this.value = value;
+            this.context = context;
+            this.timestamped = timestamped;
+            this.timeToLiveMillis = timeToLiveMillis;
         }
 
         /** Creates a write that never expires. */
