@@ -17,6 +17,7 @@
     <module>integrations/caffeine</module>
     <module>integrations/jackson</module>
     <module>integrations/micrometer</module>
+    <module>integrations/seeds</module>
     <module>integrations/spring-boot</module>
     <module>integrations/bom</module>
     <module>interop/serf</module>
@@ -58,6 +59,7 @@
     <spring-cloud.version>5.1.0</spring-cloud.version> <!-- of Spring Cloud Commons -->
     <assertj.version>3.27.6</assertj.version>
     <picocli.version>4.7.7</picocli.version>
+    <pgjdbc.version>42.7.14</pgjdbc.version>
     <h2.version>2.5.252</h2.version>
     <jackson.version>3.2.4</jackson.version>
     <caffeine.version>3.3.1</caffeine.version>
@@ -106,6 +108,10 @@
     <palantir-java-format.version>2.101.0</palantir-java-format.version>
     <!-- Programs from conda-forge that tests run against: scripts/conda-program -->
     <consul.version>1.7.3</consul.version>
+    <coredns.version>1.8.4</coredns.version>
+    <etcd.version>3.4.16</etcd.version>
+    <kubernetes-server.version>1.34.3</kubernetes-server.version>
+    <postgresql.version>18.6</postgresql.version>
     <nomad.version>1.11.3</nomad.version>
     <traefik.version>3.7.1</traefik.version>
     <valkey-server.version>9.1.0</valkey-server.version>
@@ -135,6 +141,7 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-caffeine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>

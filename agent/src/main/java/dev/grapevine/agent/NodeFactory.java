@@ -54,8 +54,8 @@ final class NodeFactory {
                 .transport(settings.getEnum("transport", TransportMode.class))
                 .maxPacketBytes(Math.clamp(settings.getLong("max-packet-bytes"), 0, Integer.MAX_VALUE))
                 .encryptionMode(settings.getEnum("encryption-mode", EncryptionMode.class))
-                .seeds(settings.getList("join").toArray(String[]::new))
                 .tags(settings.tags());
+        JoinSetting.apply(settings.getList("join"), builder);
         if (!settings.getString("advertise").isEmpty()) builder.advertise(settings.getString("advertise"));
         if (!settings.getString("probe-interval").isEmpty())
             builder.probeInterval(settings.getDuration("probe-interval"));

@@ -38,7 +38,7 @@ public final class Settings {
             advertise = ""       # the address that others use, if it differs
             transport = auto     # auto: UDP and TCP; tcp: no UDP socket is opened
             max-packet-bytes = 1400 # the largest UDP payload that path MTU discovery tries
-            join = []            # seeds: HOST:PORT, or a name that stands for all its addresses
+            join = []            # seeds: HOST:PORT, a name for all its addresses, or "provider=k8s ...", "provider=srv ..."
             profile = lan        # the failure detector's timeouts: local, lan or wan
             probe-interval = ""  # overrides the profile's (lan: 1s)
             suspicion-timeout = "" # overrides the profile's (lan: 400ms)
@@ -152,8 +152,8 @@ public final class Settings {
                     + name.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
             String value = environment.get(variable);
             if (value == null || name.equals("tags") || name.equals("services")) continue;
-            Object parsed =
-                    Set.of("join", "http.names", "config-dir").contains(name) ? List.of(value.split(",")) : value;
+            Object parsed = Set.of("http.names", "config-dir").contains(name) ? List.of(value.split(",")) : value;
+            if (name.equals("join")) parsed = JoinSetting.split(value);
             config = config.withValue(name, ConfigValueFactory.fromAnyRef(parsed, "variable " + variable));
         }
         return config;
@@ -222,6 +222,7 @@ public final class Settings {
         logFormat();
         dns();
         tags();
+        JoinSetting.validate(getList("join"));
         if (!getString("datacenter").matches("[\\w-]{1,63}"))
             throw new IllegalArgumentException("datacenter must be 1 to 63 letters, digits, dashes or underscores");
         if (getString("name").chars().anyMatch(Character::isISOControl))

@@ -1,6 +1,7 @@
 package dev.grapevine.cli.agent;
 
 import dev.grapevine.agent.Agent;
+import dev.grapevine.agent.JoinSetting;
 import dev.grapevine.agent.Settings;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.KeyOptions;
@@ -91,9 +92,10 @@ public final class AgentCommand implements Callable<Integer> {
     @Option(
             names = "--join",
             paramLabel = "HOST[:PORT],...",
-            split = ",",
             hideParamSyntax = true,
-            description = "Seeds to join. The port defaults to that of --bind.")
+            description =
+                    "Seeds to join. The port defaults to that of --bind. Or a provider: 'provider=k8s label_selector=app=NAME',"
+                            + " 'provider=srv service=NAME domain=DOMAIN'.")
     private @Nullable List<String> seeds;
 
     @Option(names = "--http", paramLabel = "ADDRESS:PORT", description = "The HTTP address (default: 127.0.0.1:8500).")
@@ -163,7 +165,12 @@ public final class AgentCommand implements Callable<Integer> {
         if (transport != null) overrides.put("transport", transport);
         if (maxPacketBytes != null) overrides.put("max-packet-bytes", maxPacketBytes);
         if (encryptionMode != null) overrides.put("encryption-mode", encryptionMode);
-        if (seeds != null) overrides.put("join", seeds);
+        if (seeds != null)
+            overrides.put(
+                    "join",
+                    seeds.stream()
+                            .flatMap(text -> JoinSetting.split(text).stream())
+                            .toList());
         if (httpAddress != null) overrides.put("http.address", httpAddress);
         if (dnsAddress != null) overrides.put("dns.address", dnsAddress);
         if (dataDirectory != null) overrides.put("data-directory", dataDirectory);

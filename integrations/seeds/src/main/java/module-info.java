@@ -1,0 +1,11 @@
+/** Seed providers for DNS SRV records, the Kubernetes API and JDBC. */
+module dev.grapevine.seeds {
+    requires static org.jspecify;
+    requires transitive dev.grapevine;
+    requires transitive java.sql;
+    requires java.net.http;
+    requires org.dnsjava;
+    requires tools.jackson.core;
+
+    exports dev.grapevine.seeds;
+}
