@@ -89,7 +89,10 @@ final class Cluster implements AutoCloseable {
 
     Cluster(long seed) {
         random = new SplittableRandom(seed);
-        plan = Plan.draw(random, new SplittableRandom(~seed));
+        Plan drawn = Plan.draw(random, new SplittableRandom(~seed));
+        plan = seed % 5 == 0
+                ? drawn.withExpiry(random)
+                : drawn; // not drawn, so that the seeds that tests and documents cite keep their histories
         simulated = SimulatedCluster.of(plan.together() ? plan.members() : 1, seed);
         history = new History(plan, simulated);
         try {

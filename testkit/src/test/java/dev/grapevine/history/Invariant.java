@@ -10,6 +10,7 @@ record Invariant(String name, BiConsumer<History, Checks> check) {
                     RingInvariants.ALL,
                     LifecycleInvariants.ALL,
                     StateInvariants.ALL,
+                    ExpiryInvariants.ALL,
                     TopicInvariants.ALL,
                     RpcInvariants.ALL,
                     NetworkInvariants.ALL)

@@ -25,7 +25,7 @@ final class Nemesis {
     private static final int MAX_HOSTS = 18;
     private static final long PERCENT_PPB = 10_000_000;
 
-    record ClockJumped() {}
+    record ClockJumped(long toMillis) {}
 
     /** No fault is in effect any longer. */
     record FaultsEnded() {}
@@ -387,7 +387,7 @@ final class Nemesis {
         cluster.simulation().setWallOffset(host, offsetMillis);
         long jumpMillis = cluster.simulation().epochMillis(host) - before;
         if (jumpMillis < 0) clockSetBackAt.put(victim.host, history.now());
-        history.add(victim, new ClockJumped());
+        history.add(victim, new ClockJumped(before + jumpMillis));
         cluster.disturb(victim, "wall clock jumps by " + jumpMillis + " ms");
     }
 

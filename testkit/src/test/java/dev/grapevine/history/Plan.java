@@ -14,6 +14,7 @@ import java.util.random.RandomGenerator;
  * @param together whether the members start at once, or one after the other is ready
  * @param disks whether the members have data directories
  * @param stateBytesPerSecond a low limit makes transfers take seconds without the cost of simulating megabytes
+ * @param expiry whether values with a time to live are written
  */
 record Plan(
         int members,
@@ -24,7 +25,8 @@ record Plan(
         long stateBytesPerSecond,
         Set<Feature> features,
         Set<FaultKind> faults,
-        NetworkPlan network) {
+        NetworkPlan network,
+        boolean expiry) {
     enum Feature {
         STATE,
         LARGE_VALUES,
@@ -47,7 +49,25 @@ record Plan(
                 random.nextInt(4) == 0 ? Long.MAX_VALUE : 1 << 16,
                 features,
                 subset(FaultKind.class, random.nextDouble(0.1, 0.5), random),
-                NetworkPlan.draw(members, networkRandom));
+                NetworkPlan.draw(members, networkRandom),
+                false);
+    }
+
+    /** Adds expiring values and what is hardest for them: clock jumps, newcomers, restarts, and often data directories. */
+    Plan withExpiry(RandomGenerator random) {
+        Set<FaultKind> more = EnumSet.of(FaultKind.CLOCK_JUMP, FaultKind.SCALE_OUT, FaultKind.RESTART);
+        more.addAll(faults);
+        return new Plan(
+                members,
+                bystanders,
+                zones,
+                together,
+                random.nextBoolean(),
+                stateBytesPerSecond,
+                features,
+                more,
+                network,
+                true);
     }
 
     boolean has(Feature feature) {

@@ -29,6 +29,7 @@ final class Run {
         StateWorkload state = plan.has(Plan.Feature.STATE) ? new StateWorkload(cluster) : null;
         if (rings != null) cluster.install(rings);
         if (state != null) cluster.install(state);
+        if (plan.expiry()) cluster.install(new ExpiryWorkload(cluster));
         if (plan.has(Plan.Feature.TOPICS)) cluster.install(new TopicWorkload(cluster));
         if (plan.has(Plan.Feature.RPC)) cluster.install(new RpcWorkload(cluster));
         Nemesis nemesis = new Nemesis(cluster, rings == null ? instance -> {} : rings::sample);
