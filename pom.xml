@@ -15,6 +15,7 @@
     <module>sim</module>
     <module>testkit</module>
     <module>integrations/caffeine</module>
+    <module>integrations/grpc</module>
     <module>integrations/jackson</module>
     <module>integrations/micrometer</module>
     <module>integrations/seeds</module>
@@ -139,6 +140,7 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bitcoin</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf-agent</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-caffeine</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-grpc</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId><version>${project.version}</version></dependency>
@@ -170,6 +172,7 @@
       <dependency><groupId>io.javalin</groupId><artifactId>javalin</artifactId><version>${javalin.version}</version></dependency>
       <dependency><groupId>org.eclipse.jetty.http2</groupId><artifactId>jetty-http2-client</artifactId><version>${jetty.version}</version></dependency>
       <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-alpn-java-client</artifactId><version>${jetty.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId><version>${grpc.version}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId><version>${grpc.version}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>${grpc.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>

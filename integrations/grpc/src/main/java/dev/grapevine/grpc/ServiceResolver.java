@@ -1,0 +1,152 @@
+package dev.grapevine.grpc;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.ServiceRegistry.Instance;
+import dev.grapevine.Subscription;
+import io.grpc.Attributes;
+import io.grpc.EquivalentAddressGroup;
+import io.grpc.NameResolver;
+import io.grpc.Status;
+import io.grpc.StatusOr;
+import io.grpc.SynchronizationContext;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Follows one service for one channel. Its fields belong to the channel's synchronization context. */
+final class ServiceResolver extends NameResolver {
+    private static final Duration SYNC_TIMEOUT = Duration.ofSeconds(5);
+    private static final long INDEX_DELAY_MILLIS = 250; // the registry indexes synced state on another thread
+    private static final long RETRY_MILLIS = 5_000; // no event tells that a host name resolves again
+
+    // Given no addresses, round_robin goes on calling the last instances. This policy fails the calls and says why.
+    private static final Map<String, ?> WITHOUT_INSTANCES =
+            Map.of("loadBalancingConfig", List.of(Map.of(RingLoadBalancerProvider.POLICY, Map.of())));
+
+    private final Grapevine node;
+    private final String service;
+    private final Args args;
+    private final SynchronizationContext context;
+    private final List<Subscription> subscriptions = new ArrayList<>();
+    private @Nullable Listener2 listener; // null before the start and after the shutdown
+    private SynchronizationContext.@Nullable ScheduledHandle scheduled;
+    private boolean isLookingUp;
+    private boolean isOutdated; // something changed during the lookup
+    private boolean mayReportNone; // a node that has just started knows no instance yet, so calls wait
+
+    ServiceResolver(Grapevine node, String service, Args args) {
+        this.node = node;
+        this.service = service;
+        this.args = args;
+        this.context = args.getSynchronizationContext();
+    }
+
+    @Override
+    public String getServiceAuthority() {
+        return service;
+    }
+
+    @Override
+    public void start(Listener2 listener) {
+        this.listener = listener;
+        if (!node.isClosed()) {
+            subscriptions.add(node.services().listen(name -> {
+                if (name.equalsIgnoreCase(service)) context.execute(this::refresh);
+            }));
+            subscriptions.add(node.onMember(change -> context.execute(this::refresh))); // owners may have moved
+            node.initialSync(SYNC_TIMEOUT).whenComplete((done, timeout) -> context.execute(this::onSynced));
+        }
+        refresh();
+    }
+
+    private void onSynced() {
+        if (!mayReportNone) schedule(INDEX_DELAY_MILLIS);
+    }
+
+    private void schedule(long delayMillis) {
+        if (listener == null) return;
+        if (scheduled != null) scheduled.cancel();
+        Runnable retry = () -> {
+            mayReportNone = true;
+            refresh();
+        };
+        scheduled = context.schedule(retry, delayMillis, TimeUnit.MILLISECONDS, args.getScheduledExecutorService());
+    }
+
+    @Override
+    public void refresh() {
+        if (listener == null) return;
+        isOutdated = isLookingUp;
+        if (isLookingUp) return;
+        isLookingUp = true;
+        CompletableFuture.supplyAsync(this::lookUp, Objects.requireNonNull(args.getOffloadExecutor()))
+                .whenComplete((lookup, error) -> context.execute(() -> onLookedUp(lookup, error)));
+    }
+
+    /** May block, for DNS. */
+    private Lookup lookUp() {
+        if (node.isClosed()) return new Lookup(service, List.of(), List.of(node.name() + " is closed"), List.of());
+        List<EquivalentAddressGroup> endpoints = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
+        for (Instance instance : node.services().healthy(service)) {
+            String member = instance.node().name();
+            int port = instance.service().port();
+            if (port == 0) {
+                problems.add(member + " has registered no port");
+                continue;
+            }
+            try {
+                List<SocketAddress> addresses = new ArrayList<>();
+                for (InetAddress host : InetAddress.getAllByName(instance.address()))
+                    addresses.add(new InetSocketAddress(host, port));
+                endpoints.add(new EquivalentAddressGroup(
+                        addresses,
+                        Attributes.newBuilder().set(Lookup.MEMBER, member).build()));
+            } catch (UnknownHostException e) {
+                problems.add("the address " + instance.address() + " of " + member + " does not resolve");
+            }
+        }
+        return new Lookup(service, endpoints, problems, node.members());
+    }
+
+    private void onLookedUp(@Nullable Lookup lookup, @Nullable Throwable error) {
+        isLookingUp = false;
+        Listener2 channel = listener;
+        if (channel == null) return;
+        if (lookup == null)
+            channel.onError(Status.UNAVAILABLE
+                    .withDescription("cannot look up service " + service)
+                    .withCause(error));
+        else if (mayReportNone
+                || !lookup.endpoints().isEmpty()
+                || !lookup.problems().isEmpty()) report(channel, lookup);
+        if (isOutdated) refresh();
+    }
+
+    private void report(Listener2 channel, Lookup lookup) {
+        mayReportNone = true;
+        if (!lookup.problems().isEmpty()) schedule(RETRY_MILLIS);
+        ResolutionResult.Builder result = ResolutionResult.newBuilder()
+                .setAddressesOrError(StatusOr.fromValue(lookup.endpoints()))
+                .setAttributes(Attributes.newBuilder().set(Lookup.KEY, lookup).build());
+        if (lookup.endpoints().isEmpty())
+            result.setServiceConfig(args.getServiceConfigParser().parseServiceConfig(WITHOUT_INSTANCES));
+        channel.onResult2(result.build());
+    }
+
+    @Override
+    public void shutdown() {
+        listener = null;
+        if (scheduled != null) scheduled.cancel();
+        subscriptions.forEach(Subscription::close);
+    }
+}

@@ -1,0 +1,36 @@
+package dev.grapevine;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.ring.OwnerTable;
+import dev.grapevine.ring.RingMembers;
+import dev.grapevine.ring.Slots;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The owners of a {@link Ring}'s keys according to one member list, for a client that routes requests and does not take
+ * part in the ring. Immutable. It knows nothing of leases and hand-offs, so the receiver must check {@link Ring#owns}.
+ * <pre>{@code
+ * Optional<String> owner = RingOwners.of("jobs", node.members()).owner("invoice-7");
+ * }</pre>
+ */
+public final class RingOwners {
+    private final long ringId;
+    private final OwnerTable table;
+
+    private RingOwners(long ringId, OwnerTable table) {
+        this.ringId = ringId;
+        this.table = table;
+    }
+
+    /** Returns the owners among the live members that take part in the ring with this name. */
+    public static RingOwners of(String ring, List<Member> members) {
+        long ringId = RingMembers.idOf(ring);
+        return new RingOwners(ringId, new RingMembers(ringId, members).owners(OwnerTable.EMPTY));
+    }
+
+    /** Returns the name of the member that owns a key, or is about to; empty if no live member takes part. */
+    public Optional<String> owner(String key) {
+        return table.owner(Slots.of(key, ringId));
+    }
+}
