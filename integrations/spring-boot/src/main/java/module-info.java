@@ -15,6 +15,7 @@ module dev.grapevine.spring {
     requires static com.fasterxml.jackson.databind;
     requires static dev.grapevine.jackson;
     requires static dev.grapevine.micrometer;
+    requires static dev.grapevine.seeds;
     requires static spring.boot.actuator;
     requires static spring.boot.actuator.autoconfigure;
     requires static spring.boot.health;

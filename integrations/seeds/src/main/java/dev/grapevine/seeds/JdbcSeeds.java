@@ -15,7 +15,8 @@ import javax.sql.DataSource;
 /**
  * Finds seeds in a table of the application's database, like JGroups' {@code JDBC_PING}. Each poll renews this node's row,
  * deletes expired ones, and returns the 100 most recently renewed rows of its cluster. A row expires after three poll
- * intervals by the database's clock, and a node that closes deletes its own. Clusters can share the table. Immutable.
+ * intervals by the database's clock, and a node that closes deletes its own. If all rows of a cluster have expired, as after an outage of the
+ * database, they count for three more seconds. Clusters can share the table. Immutable.
  *
  * <p>The table is created if it is missing. Where the application may not do that, run this beforehand:
  * <pre>{@code
@@ -30,6 +31,8 @@ public final class JdbcSeeds implements SeedProvider {
     public static final String DEFAULT_TABLE = "grapevine_seeds";
 
     private static final int LIFETIME_INTERVALS = 3;
+    private static final long REPRIEVE_MILLIS = 3_000;
+    private static final long ABANDONED_MILLIS = 86_400_000; // then the nodes of other clusters delete a row too
     private static final int QUERY_TIMEOUT_SECONDS = 5;
 
     private interface Work<T> {
@@ -66,9 +69,15 @@ public final class JdbcSeeds implements SeedProvider {
     public List<String> seeds(Context node) throws SQLException {
         return withAutoCommit(connection -> {
             long nowMillis = nowMillisCreatingTable(connection);
+            if (!hasLiveRow(connection, node.cluster(), nowMillis)) reprieve(connection, node.cluster(), nowMillis);
             // Written before the read, so that of two nodes that start together at least one sees the other.
             renew(connection, node, nowMillis);
-            update(connection, "DELETE FROM " + table + " WHERE expires_millis <= ?", nowMillis);
+            update(
+                    connection,
+                    "DELETE FROM " + table + " WHERE (cluster_name = ? AND expires_millis <= ?) OR expires_millis <= ?",
+                    node.cluster(),
+                    nowMillis,
+                    nowMillis - ABANDONED_MILLIS);
             return addresses(connection, node.cluster());
         });
     }
@@ -133,6 +142,25 @@ public final class JdbcSeeds implements SeedProvider {
             return row.getTimestamp(1, Calendar.getInstance(TimeZone.getTimeZone("UTC")))
                     .getTime();
         }
+    }
+
+    private boolean hasLiveRow(Connection connection, String cluster, long nowMillis) throws SQLException {
+        String sql = "SELECT COUNT(*) FROM " + table + " WHERE cluster_name = ? AND expires_millis > ?";
+        try (PreparedStatement query = prepare(connection, sql, cluster, nowMillis);
+                ResultSet row = query.executeQuery()) {
+            return row.next() && row.getLong(1) > 0;
+        }
+    }
+
+    // All rows also expire in an outage of the database. A newcomer must try them before it assumes that it is the
+    // first.
+    private void reprieve(Connection connection, String cluster, long nowMillis) throws SQLException {
+        update(
+                connection,
+                "UPDATE " + table + " SET expires_millis = ? WHERE cluster_name = ? AND expires_millis <= ?",
+                nowMillis + REPRIEVE_MILLIS,
+                cluster,
+                nowMillis);
     }
 
     // The key is the address, so that a node with a duplicate name sees the holder's row instead of replacing it.

@@ -38,8 +38,14 @@ class JdbcSeedsTest {
             assertThat(seeds.seeds(node("shop", "c", 3))).containsExactlyInAnyOrder("127.0.0.1:2", "127.0.0.1:3");
             assertThat(seeds.seeds(node("mail", "d", 4))).containsExactlyInAnyOrder("127.0.0.1:1", "127.0.0.1:4");
 
-            sql.execute("UPDATE grapevine_seeds SET expires_millis = expires_millis - 180000");
+            sql.execute("UPDATE grapevine_seeds SET expires_millis = expires_millis - 180000 WHERE node_name <> 'c'");
             assertThat(seeds.seeds(node("shop", "c", 3))).containsExactly("127.0.0.1:3");
+
+            assertThat(seeds.seeds(node("mail", "e", 5)))
+                    .as("if all rows have expired, the database may have been down")
+                    .containsExactlyInAnyOrder("127.0.0.1:1", "127.0.0.1:4", "127.0.0.1:5");
+            sql.execute("UPDATE grapevine_seeds SET expires_millis = expires_millis - 3000");
+            assertThat(seeds.seeds(node("mail", "e", 5))).containsExactly("127.0.0.1:5");
         }
     }
 

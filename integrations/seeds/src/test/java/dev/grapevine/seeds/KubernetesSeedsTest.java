@@ -15,7 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What needs no API server; {@code SeedProvidersIT} in the system tests runs a real one. */
+/** What needs no API server; {@code KubernetesSeedsIT} in the system tests runs a real one. */
 class KubernetesSeedsTest {
     private static PodList parse(String json) throws IOException {
         return PodList.parse(new ByteArrayInputStream(json.getBytes(StandardCharsets.UTF_8)));

@@ -65,6 +65,7 @@ final class NodeFactory {
     }
 
     private void setAddresses(Grapevine.Builder builder) {
+        new SeedProviderFactory(context).create().forEach(builder::seedProvider);
         set("bind", properties.bind(), builder::bind);
         set("advertise", properties.advertise(), builder::advertise);
         set("seeds", properties.seeds().toArray(String[]::new), builder::seeds);

@@ -1,0 +1,55 @@
+package dev.grapevine.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.seeds.JdbcSeeds;
+import javax.sql.DataSource;
+import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+class SeedProviderPropertiesIT {
+    private final ApplicationContextRunner application = new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(GrapevineAutoConfiguration.class))
+            .withPropertyValues("grapevine.bind=127.0.0.1:0", "grapevine.profile=local");
+
+    @Test
+    void aNodeFindsItsPeerInTheApplicationsDatabase() {
+        JdbcDataSource database = new JdbcDataSource();
+        database.setURL("jdbc:h2:mem:seeds;DB_CLOSE_DELAY=-1");
+        try (Grapevine peer =
+                Grapevine.builder("peer").seedProvider(JdbcSeeds.of(database)).start()) {
+            application
+                    .withBean(DataSource.class, () -> database)
+                    .withPropertyValues("grapevine.seed-provider.jdbc.enabled=true")
+                    .run(context -> await().until(() -> peer.liveMembers() == 2));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "jdbc.enabled=true, jdbc.data-source",
+        "dns-srv.name=a..b, dns-srv.name",
+        "kubernetes.namespace=shop, kubernetes.label-selector"
+    })
+    void anErrorNamesTheProperty(String setting, String property) {
+        application
+                .withPropertyValues("grapevine.seed-provider." + setting)
+                .run(context ->
+                        assertThat(context).getFailure().hasMessageContaining("grapevine.seed-provider." + property));
+    }
+
+    @Test
+    void aMissingModuleIsNamed() {
+        application
+                .withClassLoader(new FilteredClassLoader("dev.grapevine.seeds"))
+                .withPropertyValues("grapevine.seed-provider.dns-srv.name=_gossip._tcp.example.org")
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("grapevine-seeds"));
+    }
+}

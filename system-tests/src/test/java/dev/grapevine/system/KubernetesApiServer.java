@@ -1,0 +1,123 @@
+package dev.grapevine.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/** A real kube-apiserver with etcd, TLS and RBAC. It has no kubelet, so tests write the status of pods themselves. */
+final class KubernetesApiServer implements AutoCloseable {
+    private final List<ChildProcess> processes = new ArrayList<>();
+    private final Path folder;
+    private final int port = Ports.free();
+    private final HttpClient admin;
+
+    KubernetesApiServer(Path folder) throws IOException, InterruptedException, GeneralSecurityException {
+        this.folder = folder;
+        KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
+        rsa.initialize(2048);
+        String key = Base64.getMimeEncoder()
+                .encodeToString(rsa.generateKeyPair().getPrivate().getEncoded());
+        Files.writeString(
+                folder.resolve("key"), "-----BEGIN PRIVATE KEY-----\n" + key + "\n-----END PRIVATE KEY-----\n");
+        Files.writeString(folder.resolve("users"), "admin,admin,1,system:masters\n");
+        String etcd = "http://127.0.0.1:" + Ports.free();
+        try {
+            start(
+                    Prerequisites.condaProgram("etcd"),
+                    "--listen-client-urls=" + etcd,
+                    "--advertise-client-urls=" + etcd,
+                    "--listen-peer-urls=http://127.0.0.1:0",
+                    "--unsafe-no-fsync");
+            start(
+                            Path.of(Prerequisites.condaProgram("kubernetes-server"))
+                                    .resolveSibling("kube-apiserver")
+                                    .toString(),
+                            "--etcd-servers=" + etcd,
+                            "--cert-dir=.",
+                            "--bind-address=127.0.0.1",
+                            "--advertise-address=127.0.0.1",
+                            "--endpoint-reconciler-type=none",
+                            "--secure-port=" + port,
+                            "--service-cluster-ip-range=10.96.0.0/24",
+                            "--authorization-mode=RBAC",
+                            "--token-auth-file=users",
+                            "--disable-admission-plugins=ServiceAccount",
+                            "--service-account-issuer=https://kubernetes.default.svc",
+                            "--service-account-key-file=key",
+                            "--service-account-signing-key-file=key")
+                    .awaitOutput("Serving securely");
+            admin = HttpClient.newBuilder().sslContext(trust()).build();
+            await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> send("GET", "/readyz", ""));
+        } catch (IOException | InterruptedException | GeneralSecurityException | RuntimeException | AssertionError e) {
+            close();
+            throw e;
+        }
+    }
+
+    private ChildProcess start(String... command) throws IOException {
+        processes.add(new ChildProcess(new ProcessBuilder(command).directory(folder.toFile())));
+        return processes.getLast();
+    }
+
+    private SSLContext trust() throws IOException, GeneralSecurityException {
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        try (InputStream pem = Files.newInputStream(caFile())) {
+            for (Certificate certificate :
+                    CertificateFactory.getInstance("X.509").generateCertificates(pem))
+                store.setCertificateEntry("ca" + store.size(), certificate);
+        }
+        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init(store);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, trust.getTrustManagers(), null);
+        return context;
+    }
+
+    String url() {
+        return "https://127.0.0.1:" + port;
+    }
+
+    Path caFile() {
+        return folder.resolve("apiserver.crt");
+    }
+
+    /** Sends YAML, or a JSON merge patch, as an administrator. Returns the JSON of the response. */
+    String send(String method, String path, String body) throws IOException, InterruptedException {
+        HttpResponse<String> response = admin.send(
+                HttpRequest.newBuilder(URI.create(url() + path))
+                        .header("Authorization", "Bearer admin")
+                        .header(
+                                "Content-Type",
+                                method.equals("PATCH") ? "application/merge-patch+json" : "application/yaml")
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
+                        .build(),
+                HttpResponse.BodyHandlers.ofString());
+        assertThat(response.statusCode()).as(response.body()).isBetween(200, 299);
+        return response.body();
+    }
+
+    @Override
+    public void close() {
+        processes.reversed().forEach(ChildProcess::close);
+    }
+}
