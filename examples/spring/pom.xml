@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-examples-spring</artifactId>
   <name>Grapevine example for Spring Boot</name>
-  <description>A web service whose instances share feature flags. Not published.</description>
+  <description>A shop of two services that need no other server. Not published.</description>
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -20,6 +20,9 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-cache</artifactId></dependency>
+    <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId></dependency>
+    <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-starter-loadbalancer</artifactId><version>${spring-cloud.version}</version></dependency>
     <!-- For the schemas of the manifests in kubernetes/. -->
     <dependency><groupId>io.kubernetes</groupId><artifactId>client-java-api</artifactId><version>${kubernetes-client.version}</version><scope>test</scope></dependency>
   </dependencies>
@@ -30,7 +33,7 @@
       <properties>
         <jib.goal>buildTar</jib.goal>
         <jib.from.image>eclipse-temurin:25-jre</jib.from.image>
-        <jib.to.image>flags</jib.to.image>
+        <jib.to.image>shop</jib.to.image>
       </properties>
       <build>
         <plugins>

@@ -1,7 +1,10 @@
-spring.application.name: flags
 grapevine:
+  cluster: ${GRAPEVINE_CLUSTER:shop} # the same for both services
   bind: ${GRAPEVINE_BIND:127.0.0.1:0}
-  seeds: ${GRAPEVINE_SEEDS:} # for example flags-0:7946,flags-1:7946, or one name that resolves to all instances
+  seeds: ${GRAPEVINE_SEEDS:} # for example shop-0:7946,shop-1:7946, or one name that resolves to all instances
+spring:
+  cache.caffeine.spec: maximumSize=10000
+  main.banner-mode: "off"
 management:
   endpoints.web.exposure.include: health,metrics,grapevine
   endpoint.health:

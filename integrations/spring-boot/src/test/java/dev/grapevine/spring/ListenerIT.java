@@ -70,6 +70,11 @@ class ListenerIT {
         }
     }
 
+    static class Bad {
+        @GrapevineListener("orders")
+        void twoParameters(String one, String two) {}
+    }
+
     static class Codecs {
         @Bean
         Codec<Sku> skus() {
@@ -104,10 +109,6 @@ class ListenerIT {
 
     @Test
     void anUnusableMethodFailsTheStartWithItsName() {
-        class Bad {
-            @GrapevineListener("orders")
-            void twoParameters(String one, String two) {}
-        }
         application
                 .withBean(Bad.class, Bad::new)
                 .run(context -> assertThat(context.getStartupFailure())

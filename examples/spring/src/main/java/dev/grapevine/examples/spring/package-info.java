@@ -1,4 +1,4 @@
-/** A web service whose instances share feature flags. */
+/** A shop of two services that need no other server. Start it with {@code examples/spring/run}. */
 @NullMarked
 package dev.grapevine.examples.spring;
 

@@ -57,8 +57,12 @@ class ManifestsTest {
 
     @Test
     void theClusterNameIncludesTheNamespace() throws Exception {
-        V1Deployment deployment =
-                of(read(MANIFESTS.resolve("flags.yaml")), V1Deployment.class).getFirst();
+        assertThat(of(read(MANIFESTS.resolve("shop.yaml")), V1Deployment.class))
+                .hasSize(2)
+                .allSatisfy(ManifestsTest::assertNamespacedCluster);
+    }
+
+    private static void assertNamespacedCluster(V1Deployment deployment) {
         List<V1EnvVar> variables = deployment
                 .getSpec()
                 .getTemplate()
@@ -70,7 +74,7 @@ class ManifestsTest {
         assertThat(variables).extracting(V1EnvVar::getName).containsSubsequence("POD_NAMESPACE", "GRAPEVINE_CLUSTER");
         assertThat(variables.getFirst().getValueFrom().getFieldRef().getFieldPath())
                 .isEqualTo("metadata.namespace");
-        assertThat(variables).extracting(V1EnvVar::getValue).contains("flags.$(POD_NAMESPACE)");
+        assertThat(variables).extracting(V1EnvVar::getValue).contains("shop.$(POD_NAMESPACE)");
     }
 
     private static <T> List<T> of(List<KubernetesObject> objects, Class<T> kind) {

@@ -3,7 +3,6 @@ package dev.grapevine.examples.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -12,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,39 +22,66 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Runs three instances as separate processes that join through one seed. */
+/** Runs a storefront and two order services as separate processes that join through one seed. */
 @Timeout(180)
 class ThreeInstancesIT {
-    private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+)");
+    private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+) ");
+    private static final Duration WAIT = Duration.ofMinutes(1);
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final List<Process> processes = new ArrayList<>();
 
-    @Test
-    void instancesShareFlagsAndStayReadyWhenOneDies() throws Exception {
-        String seed = "127.0.0.1:" + freePort();
-        int first = start("one", seed, "");
-        int second = start("two", "127.0.0.1:0", seed);
-        assertThat(put(first, "/flags/dark-mode", "on")).isEqualTo(200);
-        awaitResponse(second, "/flags/dark-mode", "on"::equals);
+    @TempDir
+    Path logs;
 
-        int third = start("three", "127.0.0.1:0", seed);
+    @Test
+    void theServicesWorkTogetherAndStayReadyWhenOneDies() throws Exception {
+        String seed = "127.0.0.1:" + freePort();
+        start("storefront", "front", seed, "");
+        start("orders", "two", "127.0.0.1:0", seed);
+        int front = portOf("front");
+        int second = portOf("two");
+        await().atMost(WAIT)
+                .until(() -> send("PUT", front, "/prices/tea/400", "").statusCode() == 200);
+        assertThat(send("PUT", front, "/discount", "{\"percent\": 25}").statusCode())
+                .isEqualTo(200);
+        awaitResponse(second, "/prices/tea", "300"::equals);
+        assertThat(get(front, "/prices/coffee").statusCode()).isEqualTo(404);
+
+        start("orders", "three", "127.0.0.1:0", seed);
+        int third = portOf("three");
         awaitResponse(third, "/actuator/health/readiness", body -> body.contains("\"UP\""));
-        assertThat(get(third, "/flags/dark-mode").body())
+        assertThat(get(third, "/prices/tea").body())
                 .as("once ready, it has what the others have")
-                .isEqualTo("on");
-        awaitResponse(first, "/instances", body -> body.contains(":" + third));
-        awaitResponse(first, "/actuator/grapevine", body -> body.split("\"alive\"", -1).length == 4);
+                .isEqualTo("300");
+        awaitResponse(front, "/actuator/grapevine", body -> body.split("\"alive\"", -1).length == 4);
+
+        assertThat(send("PUT", second, "/prices/tea/800", "").statusCode()).isEqualTo(200);
+        awaitResponse(third, "/prices/tea", "600"::equals); // it had cached the old price
+
+        await("both take and ship orders").atMost(WAIT).untilAsserted(() -> {
+            send("POST", front, "/orders/tea", "");
+            assertThat(get(second, "/orders").body()).contains("\"takenBy\":\"two\"", "\"takenBy\":\"three\"");
+            assertThat(logs.resolve("front"))
+                    .content()
+                    .contains("two has shipped the tea", "three has shipped the tea");
+        });
 
         processes.get(1).destroyForcibly();
-        awaitResponse(first, "/actuator/grapevine/two", body -> body.contains("\"failed\""));
-        assertThat(get(first, "/actuator/health/readiness").statusCode()).isEqualTo(200);
-        assertThat(get(first, "/actuator/health/liveness").statusCode()).isEqualTo(200);
-        assertThat(get(first, "/actuator/metrics/grapevine.members").body()).contains("status");
+        awaitResponse(front, "/actuator/grapevine/two", body -> body.contains("\"status\":\"failed\""));
+        await().atMost(WAIT).untilAsserted(() -> {
+            for (int i = 0; i < 4; i++)
+                assertThat(send("POST", front, "/orders/tea", "").body()).contains("\"takenBy\":\"three\"");
+        });
+        awaitResponse(front, "/orders", body -> !body.contains("\"shippedBy\":null"));
+        assertThat(get(front, "/actuator/health/readiness").statusCode()).isEqualTo(200);
+        assertThat(get(front, "/actuator/health/liveness").statusCode()).isEqualTo(200);
+        assertThat(get(front, "/actuator/metrics/grapevine.members").body()).contains("status");
 
         processes.get(2).destroy(); // SIGTERM
-        awaitResponse(first, "/actuator/grapevine/three", body -> body.contains("\"left\""));
+        awaitResponse(front, "/actuator/grapevine/three", body -> body.contains("\"left\""));
     }
 
     @AfterEach
@@ -62,41 +89,30 @@ class ThreeInstancesIT {
         processes.forEach(Process::destroyForcibly);
     }
 
-    /** Starts an instance and returns the port of its web server. */
-    private int start(String name, String bind, String seeds) throws IOException {
+    private void start(String service, String name, String bind, String seeds) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
-                FlagsApplication.class.getName(),
+                Shop.class.getName(),
+                service,
                 "--server.port=0",
                 "--grapevine.name=" + name);
         builder.environment().put("GRAPEVINE_BIND", bind);
         builder.environment().put("GRAPEVINE_SEEDS", seeds);
-        Process process = builder.redirectErrorStream(true).start();
-        processes.add(process);
-        BufferedReader output = process.inputReader();
-        StringBuilder log = new StringBuilder();
-        for (String line = output.readLine(); line != null; line = output.readLine()) {
-            log.append(line).append('\n');
-            Matcher port = PORT.matcher(line);
-            if (port.find()) {
-                Thread.ofVirtual().start(() -> drain(output));
-                return Integer.parseInt(port.group(1));
-            }
-        }
-        throw new AssertionError(name + " did not start:\n" + log);
+        processes.add(builder.redirectErrorStream(true)
+                .redirectOutput(logs.resolve(name).toFile())
+                .start());
     }
 
-    /** Drains the output, so that the process never blocks on a full pipe. */
-    private static void drain(BufferedReader output) {
-        try {
-            while (output.readLine() != null) {}
-        } catch (IOException closed) {
-            // the process has exited
-        }
+    /** Waits for an instance's web server. */
+    private int portOf(String name) throws IOException {
+        await().atMost(WAIT.multipliedBy(2))
+                .untilAsserted(() -> assertThat(logs.resolve(name)).content().containsPattern(PORT));
+        Matcher port = PORT.matcher(Files.readString(logs.resolve(name)));
+        return Integer.parseInt(port.results().findFirst().orElseThrow().group(1));
     }
 
     private static int freePort() throws IOException {
@@ -108,7 +124,7 @@ class ThreeInstancesIT {
     /** Polls a path until it returns 200 and a matching body. */
     private void awaitResponse(int port, String path, Predicate<String> expected) {
         await(path)
-                .atMost(Duration.ofMinutes(1))
+                .atMost(WAIT)
                 .until(
                         () -> get(port, path),
                         response -> response.statusCode() == 200 && expected.test(response.body()));
@@ -118,12 +134,12 @@ class ThreeInstancesIT {
         return http.send(HttpRequest.newBuilder(uri(port, path)).build(), BodyHandlers.ofString());
     }
 
-    private int put(int port, String path, String body) throws Exception {
+    private HttpResponse<String> send(String method, int port, String path, String body) throws Exception {
         HttpRequest request = HttpRequest.newBuilder(uri(port, path))
-                .header("Content-Type", "text/plain")
-                .PUT(BodyPublishers.ofString(body))
+                .header("Content-Type", "application/json")
+                .method(method, BodyPublishers.ofString(body))
                 .build();
-        return http.send(request, BodyHandlers.discarding()).statusCode();
+        return http.send(request, BodyHandlers.ofString());
     }
 
     private static URI uri(int port, String path) {

@@ -1,0 +1,39 @@
+package dev.grapevine.examples.spring.orders;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.Ring;
+import dev.grapevine.TypedMap;
+import dev.grapevine.TypedTopic;
+import dev.grapevine.examples.spring.shared.Order;
+import dev.grapevine.jackson.JacksonCodec;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.stereotype.Component;
+
+/**
+ * A job that runs on every instance, each for its own share of the orders. When an instance stops, the others take
+ * over its share. An order may then be shipped twice, so a real carrier would get its id as an idempotency key.
+ */
+@Component
+class Shipping {
+    private final Grapevine node;
+    private final TypedMap<Order> orders;
+    private final Ring ring;
+    private final TypedTopic<Order> shipments;
+
+    Shipping(Grapevine node, TypedMap<Order> orders) {
+        this.node = node;
+        this.orders = orders;
+        ring = node.ring("shipping"); // the storefront does not open it, and so gets no share
+        shipments = node.topic(Order.SHIPMENTS, JacksonCodec.of(Order.class));
+    }
+
+    @Scheduled(fixedDelay = 500)
+    void shipOwnOrders() {
+        for (Order order : orders.asMap().values()) {
+            if (order.shippedBy() != null || !ring.owns(order.id())) continue;
+            Order shipped = new Order(order.id(), order.product(), order.cents(), order.takenBy(), node.name());
+            orders.put(order.id(), shipped).join();
+            shipments.publish(shipped).join();
+        }
+    }
+}

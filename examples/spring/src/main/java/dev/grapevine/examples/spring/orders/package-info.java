@@ -1,0 +1,5 @@
+/** The service {@code orders}. */
+@NullMarked
+package dev.grapevine.examples.spring.orders;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,149 @@
+package dev.grapevine.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** The applications in {@code src/test/resources/spring-cloud}, built as a user would: with Spring's BOMs and starters. */
+final class SpringBuild {
+    /** A version of Spring Boot, its starter for Spring MVC, and its release train of Spring Cloud. */
+    enum Release {
+        BOOT_3("3.5.16", "web", "2025.0.3"),
+        BOOT_4("4.2.0", "webmvc", "2026.0.1");
+
+        private final String boot;
+        private final String web;
+        private final String cloud;
+
+        Release(String boot, String web, String cloud) {
+            this.boot = boot;
+            this.web = web;
+            this.cloud = cloud;
+        }
+
+        @Override
+        public String toString() {
+            return "Spring Boot " + boot + " and Spring Cloud " + cloud;
+        }
+    }
+
+    private static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin/java").toString();
+    private static final List<String> STARTER_MODULES = List.of(
+            "core",
+            "node",
+            "integrations/spring-boot",
+            "integrations/micrometer",
+            "integrations/jackson",
+            "integrations/caffeine");
+
+    private final Path directory;
+    private final String classPath;
+
+    private SpringBuild(Path directory, String classPath) {
+        this.directory = directory;
+        this.classPath = classPath;
+    }
+
+    /** Resolves Spring MVC, Actuator and Caffeine, and these starters of Spring Cloud. */
+    static SpringBuild web(Path parent, Release release, String... cloudStarters) throws Exception {
+        return resolve(
+                parent,
+                release,
+                starters("boot", release.web, "actuator", "cache")
+                        + starters("cloud", cloudStarters)
+                        + dependency("com.github.ben-manes.caffeine", "caffeine", ""));
+    }
+
+    static SpringBuild gateway(Path parent, Release release) throws Exception {
+        return resolve(
+                parent,
+                release,
+                starters("boot", "actuator") + starters("cloud", "gateway-server-webflux", "loadbalancer"));
+    }
+
+    private static SpringBuild resolve(Path parent, Release release, String dependencies) throws Exception {
+        Path directory = Files.createTempDirectory(parent, "build");
+        Files.writeString(directory.resolve("pom.xml"), """
+                <project><modelVersion>4.0.0</modelVersion><groupId>c</groupId><artifactId>c</artifactId><version>1</version>
+                <dependencyManagement><dependencies>%s</dependencies></dependencyManagement>
+                <dependencies>%s</dependencies></project>""".formatted(
+                        bom("boot", release.boot) + bom("cloud", release.cloud), dependencies));
+        String maven = Path.of("../scripts/maven").toAbsolutePath().toString();
+        ProcessBuilder command =
+                new ProcessBuilder(maven, "-q", "-B", "dependency:build-classpath", "-Dmdep.outputFile=classpath");
+        command.environment().put("MAVEN_OPTS", "-XX:TieredStopAtLevel=1");
+        ChildProcess.run(0, command.directory(directory.toFile()), Duration.ofMinutes(20));
+        return new SpringBuild(directory, directory + ":" + Files.readString(directory.resolve("classpath")));
+    }
+
+    private static String starters(String project, String... names) {
+        return Arrays.stream(names)
+                .map(name -> dependency("org.springframework." + project, "spring-" + project + "-starter-" + name, ""))
+                .collect(Collectors.joining());
+    }
+
+    private static String bom(String project, String version) {
+        return dependency(
+                "org.springframework." + project,
+                "spring-" + project + "-dependencies",
+                "<version>" + version + "</version><type>pom</type><scope>import</scope>");
+    }
+
+    private static String dependency(String group, String artifact, String more) {
+        return "<dependency><groupId>%s</groupId><artifactId>%s</artifactId>%s</dependency>"
+                .formatted(group, artifact, more);
+    }
+
+    /** Adds the starter and its dependencies, as this build has compiled them. */
+    SpringBuild withGrapevine() {
+        StringBuilder path = new StringBuilder(classPath);
+        for (String module : STARTER_MODULES) {
+            Path classes = Path.of("..", module, "target/classes").toAbsolutePath();
+            assertThat(classes).as("built by scripts/spring-cloud").isDirectory();
+            path.append(':').append(classes);
+        }
+        return new SpringBuild(directory, path.toString());
+    }
+
+    SpringBuild compile(String... classes) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                JAVA + "c",
+                "-J-XX:TieredStopAtLevel=1",
+                "-parameters",
+                "-proc:none",
+                "-cp",
+                classPath,
+                "-d",
+                directory.toString()));
+        for (String name : classes) command.add("src/test/resources/spring-cloud/" + name + ".java");
+        ChildProcess.run(0, new ProcessBuilder(command));
+        return this;
+    }
+
+    /** Starts an application under its name in lower case, on a port of its own. */
+    SpringProcess start(String mainClass, List<String> properties) throws IOException {
+        String name = mainClass.toLowerCase(Locale.ROOT);
+        int port = Ports.free();
+        List<String> command = new ArrayList<>(List.of(
+                JAVA,
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx256m",
+                "-cp",
+                classPath,
+                name + "." + mainClass,
+                "--spring.application.name=" + name,
+                "--server.port=" + port));
+        for (String property : properties) command.add("--" + property);
+        return new SpringProcess(new ChildProcess(new ProcessBuilder(command)), port);
+    }
+}
