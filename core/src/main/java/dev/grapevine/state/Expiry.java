@@ -80,7 +80,7 @@ final class Expiry {
                                 .filter(member -> member.status() == Status.ALIVE)
                                 .count()
                         >= replica.members.minLive()
-                && live.getFirst().name().equals(replica.nodeStateOrigin.node());
+                && replica.members.isFirstLive(replica.nodeStateOrigin.node());
         if (!standsIn || now - sampledNanos > TAKEOVER_NANOS) standsInSinceNanos = now;
         sampledNanos = now;
         for (Member member : live) lastLiveNanos.put(new Origin(member.name(), member.generation(), true), now);

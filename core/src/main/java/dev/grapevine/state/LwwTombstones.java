@@ -13,7 +13,9 @@ import java.util.Map;
  */
 final class LwwTombstones {
     static final long GRACE_NANOS = 600_000_000_000L;
-    private static final int MAX_TOMBSTONES = 100_000;
+    static final int MAX_TOMBSTONES = 100_000;
+    private static final int SPARE_TOMBSTONES = 25_000; // the other members wait this much longer than the first
+    private static final long BATCH_PAUSE_NANOS = 10_000_000;
     private static final int BATCH_SIZE = 1_000;
 
     private final StateReplica replica;
@@ -21,6 +23,7 @@ final class LwwTombstones {
     private final long graceNanos;
     private long allLiveSinceNanos;
     private boolean allLive = true;
+    private int limit = MAX_TOMBSTONES;
 
     LwwTombstones(StateReplica replica) {
         this.replica = replica;
@@ -33,7 +36,7 @@ final class LwwTombstones {
         if (after.isTombstone() || !after.latest().value().isDelete()) return;
         if (!key.isShared() && !key.owner().equals(replica.nodeStateOrigin.node())) return;
         deletedAtNanos.put(key, replica.nowNanos);
-        if (deletedAtNanos.size() > MAX_TOMBSTONES || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES))
+        if (deletedAtNanos.size() > limit || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES))
             setTimer();
     }
 
@@ -44,6 +47,8 @@ final class LwwTombstones {
     void onMembersChanged() {
         if (!allLive) allLiveSinceNanos = replica.nowNanos;
         allLive = replica.members.allLive();
+        limit = MAX_TOMBSTONES + (replica.members.isFirstLive(replica.nodeStateOrigin.node()) ? 0 : SPARE_TOMBSTONES);
+        if (deletedAtNanos.size() > limit) setTimer();
     }
 
     /**
@@ -57,17 +62,18 @@ final class LwwTombstones {
     private void setTimer() {
         long oldest = Math.max(deletedAtNanos.values().iterator().next(), allLiveSinceNanos);
         long nextRoundNanos = replica.nowNanos + replica.settings.intervalNanos();
-        replica.timers.set(
-                StateReplica.Timer.EXPIRE_LWW_TOMBSTONES,
-                deletedAtNanos.size() > MAX_TOMBSTONES
-                        ? nextRoundNanos
-                        : Math.max(nextRoundNanos, oldest + graceNanos));
+        long dueNanos = Math.max(nextRoundNanos, oldest + graceNanos);
+        int excess = deletedAtNanos.size() - limit;
+        if (excess > 0) dueNanos = excess > BATCH_SIZE ? replica.nowNanos + BATCH_PAUSE_NANOS : nextRoundNanos;
+        // Never later than it is already, or a steady stream of deletes would postpone it for ever.
+        StateReplica.Timer timer = StateReplica.Timer.EXPIRE_LWW_TOMBSTONES;
+        replica.timers.set(timer, Math.min(dueNanos, replica.timers.deadlineNanos(timer)));
     }
 
     /** Converts the expired deletes to ordinary tombstones. */
     void expire() {
         List<StateKey> expired = new ArrayList<>();
-        int excess = deletedAtNanos.size() - MAX_TOMBSTONES;
+        int excess = deletedAtNanos.size() - limit;
         for (Map.Entry<StateKey, Long> entry : deletedAtNanos.entrySet()) {
             if (!isGraceOver(entry.getValue()) && expired.size() >= excess || expired.size() == BATCH_SIZE) break;
             expired.add(entry.getKey());

@@ -122,6 +122,11 @@ final class ReplicaMembers {
         return allLive;
     }
 
+    /** Returns whether no live member has a name before this one. That member does what only one should do. */
+    boolean isFirstLive(String name) {
+        return byName.headMap(name).values().stream().noneMatch(Member::isLive);
+    }
+
     /** Returns the addresses of the live members, excluding this node. */
     List<Address> livePeers() {
         return snapshot.livePeers();

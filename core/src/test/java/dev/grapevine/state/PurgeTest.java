@@ -4,12 +4,38 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An expired value is purged by one member, and in the end leaves nothing in memory or on disk. */
 class PurgeTest {
     private static final long SECOND = StateCluster.SECOND;
+
+    @Test
+    void underSteadyExpiryOneMemberKeepsTheDeletesBounded() {
+        List<StateStore> stores = List.of(new StateStore(), new StateStore());
+        String map = Namespaces.lwwMap("x");
+        for (StateStore store : stores)
+            for (int i = 0; i < LwwTombstones.MAX_TOMBSTONES; i++)
+                store.put(Origin.writer(1), StateKey.shared(map, "old" + i), null, Value.DELETED, 1);
+        StateCluster cluster = new StateCluster(StateCluster.settings(SECOND / 5), 1, stores);
+        cluster.checkInvariants = false;
+        for (int i = 0; i < 20; i++) {
+            cluster.submit(1, new StateCommand.Write(StateKey.shared(map, "new" + i), new byte[1], null, true, 1));
+            cluster.runFor(SECOND / 20);
+        }
+        assertThat(sharedUpdates(cluster).getFirst()).isBetween(15L, 20L);
+        assertThat(sharedUpdates(cluster).getLast())
+                .as("a write and a purge each")
+                .isEqualTo(40);
+    }
+
+    private static List<Long> sharedUpdates(StateCluster cluster) {
+        return Arrays.stream(cluster.nodes)
+                .map(each -> each.store().visibleVersion(each.sharedOrigin()))
+                .toList();
+    }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -26,10 +52,8 @@ class PurgeTest {
         if (writerRestarts) cluster.restartFromDisk(3);
         cluster.runFor(30 * SECOND);
 
-        List<Long> sharedUpdates = Arrays.stream(cluster.nodes)
-                .map(node -> node.store().visibleVersion(node.sharedOrigin()))
-                .toList();
-        assertThat(sharedUpdates).isEqualTo(writerRestarts ? List.of(2L, 0L, 0L, 0L, 0L) : List.of(0L, 0L, 0L, 4L, 0L));
+        assertThat(sharedUpdates(cluster))
+                .isEqualTo(writerRestarts ? List.of(2L, 0L, 0L, 0L, 0L) : List.of(0L, 0L, 0L, 4L, 0L));
         for (StateReplica node : cluster.nodes) {
             assertThat(node.store().largeValues.bytes()).isZero();
             assertThat(node.store().visible.deadlines.isEmpty()).isTrue();
