@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.state.Entry;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of the values
  */
 public final class TypedMap<V> {
-    /** A changed entry; {@code value} is null if it was deleted or has expired. */
-    public record Change<V>(String key, @Nullable V value) {}
+    /** A changed entry; {@code value} is null if it was deleted or has {@code expired}. */
+    public record Change<V>(String key, @Nullable V value, boolean expired) {}
 
     private final Replica replica;
     private final LwwMap map;
@@ -71,6 +72,11 @@ public final class TypedMap<V> {
         return map.put(key, codec.encodeForStorage(key, value));
     }
 
+    /** Like {@link LwwMap#put(String, byte[], Duration)}: the value expires. */
+    public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
+        return map.put(key, codec.encodeForStorage(key, value), timeToLive);
+    }
+
     /**
      * Sets several keys. This is no transaction: members may see some of the writes before the others. If the codec rejects
      * a value, nothing is written.
@@ -104,8 +110,8 @@ public final class TypedMap<V> {
         return map.listenToEntries(keys, (change, entry) -> {
             String key = change.key();
             byte[] bytes = change.bytes();
-            CheckedCodec.skippingFailure(
-                            () -> new Change<V>(key, bytes == null ? null : decode(key, bytes, () -> entry)))
+            CheckedCodec.skippingFailure(() -> new Change<V>(
+                            key, bytes == null ? null : decode(key, bytes, () -> entry), change.expired()))
                     .ifPresent(listener);
         });
     }

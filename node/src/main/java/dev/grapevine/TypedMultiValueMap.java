@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.state.Origin;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -97,6 +98,16 @@ public final class TypedMultiValueMap<V> {
     /** Sets a key, superseding exactly the siblings in {@code context}. Concurrent values remain. */
     public CompletableFuture<WriteResult> put(String key, V value, Read<V> context) {
         return map.put(key, codec.encodeForStorage(key, value), context.encoded);
+    }
+
+    /** Like {@link MultiValueMap#put(String, byte[], Duration)}: the value expires. */
+    public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
+        return map.put(key, codec.encodeForStorage(key, value), timeToLive);
+    }
+
+    /** Like {@link MultiValueMap#put(String, byte[], MultiValueMap.Read, Duration)}: the value expires. */
+    public CompletableFuture<WriteResult> put(String key, V value, Read<V> context, Duration timeToLive) {
+        return map.put(key, codec.encodeForStorage(key, value), context.encoded, timeToLive);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
@@ -20,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of the values
  */
 public final class TypedNodeState<V> {
-    /** A changed entry; {@code value} is null if it was deleted or has expired. */
+    /** A changed entry; {@code value} is null if it was deleted or has {@code expired}. */
     public record Change<V>(
-            String owner, String key, @Nullable V value) {}
+            String owner, String key, @Nullable V value, boolean expired) {}
 
     private final Replica replica;
     private final NodeState state;
@@ -73,6 +74,11 @@ public final class TypedNodeState<V> {
         return state.put(prefix + key, codec.encodeForStorage(key, value));
     }
 
+    /** Like {@link NodeState#put(String, byte[], Duration)}: the value expires. */
+    public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
+        return state.put(prefix + key, codec.encodeForStorage(key, value), timeToLive);
+    }
+
     /**
      * Sets several keys. This is no transaction: members may see some of the writes before the others. If the codec rejects
      * a value, nothing is written.
@@ -107,7 +113,8 @@ public final class TypedNodeState<V> {
             CheckedCodec.skippingFailure(() -> new Change<V>(
                             change.owner(),
                             change.key().substring(prefix.length()),
-                            bytes == null ? null : decode(change.owner(), change.key(), bytes)))
+                            bytes == null ? null : decode(change.owner(), change.key(), bytes),
+                            change.expired()))
                     .ifPresent(listener);
         };
     }

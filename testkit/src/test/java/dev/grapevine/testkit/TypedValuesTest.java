@@ -60,6 +60,26 @@ class TypedValuesTest {
     }
 
     @Test
+    void typedValuesExpire() {
+        Duration ttl = Duration.ofSeconds(5);
+        TypedMultiValueMap<Long> siblings = writer.state().multiValueMap("m", Codec.LONG);
+        siblings.put("with a context", 7L, siblings.get("with a context"), ttl);
+        siblings.put("k", 7L, ttl);
+        writer.state().lwwMap("m", Codec.LONG).put("k", 7L, ttl);
+        writer.state().nodeState("load/", Codec.LONG).put("k", 7L, ttl);
+        cluster.runFor(Duration.ofSeconds(2));
+        assertThat(reader.state().status().size()).isEqualTo(4);
+        reader.state().lwwMap("m", Codec.LONG).listen("", received::add);
+        reader.state().nodeState("load/", Codec.LONG).listen(received::add);
+        cluster.runFor(ttl);
+        assertThat(reader.state().status().size()).isZero();
+        assertThat(received)
+                .containsExactlyInAnyOrder(
+                        new TypedMap.Change<>("k", null, true),
+                        new TypedNodeState.Change<>(writer.name(), "k", null, true));
+    }
+
+    @Test
     void theWriterReadsADecodedCopy() {
         TypedMap<List<String>> map = writer.state().lwwMap("m", LIST);
         List<String> value = new ArrayList<>(List.of("a,b"));
@@ -75,7 +95,7 @@ class TypedValuesTest {
         map.listen("", received::add);
         writer.state().lwwMap("m").put("bad", "seven");
         writer.state().lwwMap("m", Codec.LONG).put("good", 7L);
-        assertReported("m", "bad", new TypedMap.Change<>("good", 7L));
+        assertReported("m", "bad", new TypedMap.Change<>("good", 7L, false));
         assertThatThrownBy(() -> map.get("bad"))
                 .isInstanceOf(DecodingException.class)
                 .hasMessageContainingAll("\"bad\"", writer.name());
@@ -104,7 +124,7 @@ class TypedValuesTest {
         writer.state().nodeState().put("role", "web");
         writer.state().nodeState().put("load/bad", "high");
         writer.state().nodeState("load/", Codec.LONG).putAll(Map.of("cpu", 7L));
-        assertReported(writer.name(), "load/bad", new TypedNodeState.Change<>(writer.name(), "cpu", 7L));
+        assertReported(writer.name(), "load/bad", new TypedNodeState.Change<>(writer.name(), "cpu", 7L, false));
         assertThat(load.asMap(writer.name())).isEqualTo(Map.of("cpu", 7L));
     }
 
