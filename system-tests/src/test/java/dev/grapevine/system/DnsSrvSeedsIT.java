@@ -42,12 +42,17 @@ class DnsSrvSeedsIT {
                     """.formatted(first.port()));
             for (int i = 1; i <= 1_000; i++) zone.append("_many._tcp IN SRV 0 0 " + i + " first\n");
             Files.writeString(folder.resolve("zone"), zone);
-            Files.writeString(folder.resolve("Corefile"), "shop.test:" + port + " {\nbind 127.0.0.1\nfile zone\n}\n");
+            Files.writeString(
+                    folder.resolve("Corefile"), "shop.test:" + port + " {\nbind 127.0.0.1\nlog\nfile zone\n}\n");
 
             try (ChildProcess coreDns = new ChildProcess(
                     new ProcessBuilder(Prerequisites.condaProgram("coredns")).directory(folder.toFile()))) {
                 coreDns.awaitOutput("CoreDNS-");
                 second.awaitMembers(2);
+                coreDns.awaitOutput("SRV IN _gossip");
+                assertThat(coreDns.output())
+                        .as("the target's address came with the answer")
+                        .doesNotContain("A IN first");
                 assertThat(DnsSrvSeeds.of("_mixed._tcp.shop.test")
                                 .withNameServer(server)
                                 .seeds(NODE))

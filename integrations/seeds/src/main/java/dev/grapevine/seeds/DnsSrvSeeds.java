@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.AAAARecord;
 import org.xbill.DNS.ARecord;
 import org.xbill.DNS.Cache;
+import org.xbill.DNS.Credibility;
 import org.xbill.DNS.ExtendedResolver;
 import org.xbill.DNS.Lookup;
 import org.xbill.DNS.Name;
@@ -20,6 +21,7 @@ import org.xbill.DNS.RRset;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Resolver;
 import org.xbill.DNS.SRVRecord;
+import org.xbill.DNS.SetResponse;
 import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.TextParseException;
 import org.xbill.DNS.Type;
@@ -104,8 +106,8 @@ public final class DnsSrvSeeds implements SeedProvider {
     private List<String> hosts(Name target, Resolver resolver, Cache cache) {
         List<Record> records = new ArrayList<>();
         for (int type : List.of(Type.A, Type.AAAA)) {
-            List<RRset> known = cache.findAnyRecords(target, type);
-            if (known != null) for (RRset set : known) records.addAll(set.rrs());
+            SetResponse known = cache.lookupRecords(target, type, Credibility.ANY);
+            if (known.isSuccessful()) for (RRset set : known.answers()) records.addAll(set.rrs());
         }
         if (records.isEmpty() && nameServer != null)
             for (int type : List.of(Type.A, Type.AAAA))
