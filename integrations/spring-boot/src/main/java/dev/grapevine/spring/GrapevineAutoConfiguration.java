@@ -52,11 +52,13 @@ class GrapevineAutoConfiguration {
             ApplicationContext context) {
         // Listeners are called in the order of their creation, and the health check reads what this one has heard.
         context.getBeanProvider(ApplicationAvailability.class).getIfAvailable();
-        return new ServiceRegistrar(
+        ServiceRegistrar registrar = new ServiceRegistrar(
                 node,
                 new LocalService(properties.service(), registration, context.getEnvironment()),
                 registration,
                 new ActuatorHealth(context));
+        registrar.removeRestored(service -> properties.dataDirectory() != null || StatusCheck.isAutomatic(service));
+        return registrar;
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -14,6 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,21 +63,23 @@ final class ServiceRegistrar
         this.properties = properties;
         this.health = properties.healthCheckInterval().isZero() ? () -> StatusCheck.UP : health;
         this.isWanted = local.isAutoRegistered();
-        node.services().listen(changed -> removeRestored());
-        removeRestored();
+        node.services().listen(changed -> removeRestored(StatusCheck::isAutomatic));
     }
 
     LocalService local() {
         return local;
     }
 
-    /** After a crash, the old registration may come back from disk or from peers before the application is ready. */
-    private synchronized void removeRestored() {
-        if (local.isAutoRegistered()
-                && !wasRegistered
-                && node.services().of(node.name()).stream()
-                        .anyMatch(service -> service.id().equals(local.name())))
-            node.services().deregister(local.name());
+    /**
+     * After a crash, the old registration may come back from disk or from peers before the application is ready.
+     *
+     * @param isOld tells it from one that the application has made itself under the same name
+     */
+    synchronized void removeRestored(Predicate<Service> isOld) {
+        if (wasRegistered || !local.isAutoRegistered()) return;
+        for (Service service : node.services().of(node.name()))
+            if (service.id().equals(local.name()) && isOld.test(service))
+                node.services().deregister(service.id());
     }
 
     /** Adds a listener that is called whenever the application goes from unregistered to registered. */

@@ -11,13 +11,14 @@ final class StatusCheck {
     static final String UP = "UP";
     static final String DOWN = "DOWN";
     private static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
+    private static final String HEALTH = "Actuator health";
 
     private StatusCheck() {}
 
     /** Fails for the codes for which Actuator responds with 503. */
     static Check ofHealth(String status) {
         boolean fails = status.equals(DOWN) || status.equals(OUT_OF_SERVICE);
-        return new Check("health", "Actuator health", fails ? Health.CRITICAL : Health.PASSING, status);
+        return new Check("health", HEALTH, fails ? Health.CRITICAL : Health.PASSING, status);
     }
 
     /** @param status as returned by {@link #parse} */
@@ -31,6 +32,11 @@ final class StatusCheck {
         if (!List.of(UP, DOWN, OUT_OF_SERVICE).contains(code))
             throw new IllegalArgumentException("status must be UP, DOWN or OUT_OF_SERVICE: " + status);
         return code;
+    }
+
+    /** Returns whether the starter has registered the service, and not the application's own code. */
+    static boolean isAutomatic(Service service) {
+        return service.checks().stream().anyMatch(check -> check.name().equals(HEALTH));
     }
 
     static String statusOf(Service service) {

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
+import dev.grapevine.Service;
+import dev.grapevine.ServiceRegistry;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -60,6 +62,16 @@ class StarterIT {
         orders.withPropertyValues("grapevine.service=old").run(context -> {
             Grapevine node = context.getBean(Grapevine.class);
             await().until(() -> node.services().of("orders-1").isEmpty());
+        });
+    }
+
+    @Test
+    void anApplicationWithoutAWebServerCanRegisterItselfUnderItsName() {
+        application.withPropertyValues("spring.application.name=orders").run(context -> {
+            ServiceRegistry services = context.getBean(Grapevine.class).services();
+            services.register(Service.named("orders").port(9090));
+            await().during(Duration.ofMillis(300))
+                    .until(() -> services.healthy("orders").size() == 1);
         });
     }
 
