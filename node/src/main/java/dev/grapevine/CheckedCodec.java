@@ -56,7 +56,10 @@ record CheckedCodec<T>(Codec<T> codec, String kind, String name, DecodingFailure
     T decode(byte[] bytes, String key, Supplier<String> origin) {
         try {
             return decodeNonNull(bytes);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException
+                | RuntimeException
+                | StackOverflowError
+                | LinkageError e) { // deep nesting; a missing class
             DecodingException failure = new DecodingException(kind, name, key, origin.get(), e);
             failures.report(failure);
             throw failure;

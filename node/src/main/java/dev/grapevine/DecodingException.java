@@ -11,7 +11,7 @@ public final class DecodingException extends RuntimeException {
     private final String key;
     private final String origin;
 
-    DecodingException(String kind, String collection, String key, String origin, Exception cause) {
+    DecodingException(String kind, String collection, String key, String origin, Throwable cause) {
         super(
                 "cannot decode " + (key.isEmpty() ? "a value" : "key \"" + key + "\"") + " of " + kind + " \""
                         + collection + "\" from " + origin + ": " + cause,

@@ -34,9 +34,11 @@ final class MapView<V> extends AbstractMap<String, V> {
     @Override
     public @Nullable V get(@Nullable Object key) {
         if (!(key instanceof String name)) return null;
-        return CheckedCodec.skippingFailure(() -> reader.apply(name))
-                .flatMap(value -> value)
-                .orElse(null);
+        try {
+            return reader.apply(name).orElse(null);
+        } catch (DecodingException | IllegalArgumentException e) { // already reported, or too long to be a key
+            return null;
+        }
     }
 
     @Override

@@ -100,6 +100,7 @@ class TypedValuesTest {
                 .isInstanceOf(DecodingException.class)
                 .hasMessageContainingAll("\"bad\"", writer.name());
         assertThat(map.asMap()).isEqualTo(Map.of("good", 7L));
+        assertThat(map.asMap().get("x".repeat(1_000))).isNull();
         assertThat(map.keys()).containsExactly("bad", "good");
     }
 

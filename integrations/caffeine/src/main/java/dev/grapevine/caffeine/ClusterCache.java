@@ -3,6 +3,7 @@ package dev.grapevine.caffeine;
 import com.github.benmanes.caffeine.cache.Cache;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +39,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterCache<K, V> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterCache.class);
+    private static final int MAX_NAME_BYTES = 112; // with its prefix, the limit of a topic's name
 
     /** Loads of a key are shared only between two of its evictions. */
     private record Load(Object key, long lastEviction) {}
@@ -53,7 +55,9 @@ public final class ClusterCache<K, V> implements AutoCloseable {
     private final EvictionChannel channel;
 
     private ClusterCache(Grapevine node, String name, Cache<K, V> cache, Function<? super K, ?> describeKey) {
-        if (name.isEmpty()) throw new IllegalArgumentException("cache name must not be empty");
+        if (name.isEmpty() || name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES)
+            throw new IllegalArgumentException(
+                    "cache name must be 1 to " + MAX_NAME_BYTES + " bytes of UTF-8: " + name);
         this.name = name;
         this.cache = Objects.requireNonNull(cache, "cache must not be null");
         this.describeKey = Objects.requireNonNull(describeKey, "describeKey must not be null");
@@ -63,7 +67,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
     /**
      * Connects a cache to the cluster. From then on, write to it only through the result.
      *
-     * @param name the same on all members, and used for one cache on each
+     * @param name the same on all members; 1 to 112 bytes of UTF-8
      */
     public static <K, V> ClusterCache<K, V> of(Grapevine node, String name, Cache<K, V> cache) {
         return new ClusterCache<>(node, name, cache, key -> key);

@@ -7,15 +7,21 @@ import dev.grapevine.Topic;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /** Broadcasts the evictions of one cache, and notices when this node may have missed some. Thread-safe. */
 final class EvictionChannel implements AutoCloseable {
+    private static final AtomicInteger INSTANCES = new AtomicInteger();
+
+    // Starts each message, so that a second cache with this name on this node is evicted too.
+    private final String sender = HexFormat.of().toHexDigits(INSTANCES.incrementAndGet());
     private final Grapevine node;
     private final Topic topic;
     private final Consumer<String> evict;
@@ -37,7 +43,7 @@ final class EvictionChannel implements AutoCloseable {
 
     /** Sends an eviction. If the node rejects it, the next one that it accepts is followed by one of all keys. */
     CompletableFuture<Topic.Publication> publish(String id) {
-        return topic.publish(id).whenComplete((publication, failure) -> {
+        return topic.publish(sender + id).whenComplete((publication, failure) -> {
             if (publication == null) hasUnsent.set(true);
             else if (hasUnsent.getAndSet(false)) publish(KeyIds.ANY);
             if (publication != null && publication.sequence() == 1) announceFirst(publication);
@@ -54,9 +60,10 @@ final class EvictionChannel implements AutoCloseable {
     }
 
     private void onMessage(Topic.Message message) {
-        if (message.origin().equals(node.name())) return;
+        String text = message.asString();
+        if (message.origin().equals(node.name()) && text.startsWith(sender)) return;
         if (message.sequence() == 1) heardFromStart.add(message.origin());
-        evict.accept(message.asString());
+        evict.accept(text.length() > sender.length() ? text.substring(sender.length()) : KeyIds.ANY);
     }
 
     private void onHasEvicted(NodeState.Change change) {

@@ -76,6 +76,15 @@ class ClusterCacheTest {
     }
 
     @Test
+    void twoCachesOfOneNameOnOneNodeEvictEachOther() {
+        caches.add(cacheOn(cluster.node(0)));
+        load("k");
+        caches.get(0).invalidate("k");
+        cluster.runFor(SECOND);
+        assertThat(cached("k")).containsOnlyNulls();
+    }
+
+    @Test
     void aKeyThatOthersCannotIdentifyClearsTheirCaches() {
         load(Set.of(1, 2), "other");
         caches.get(0).invalidate(Set.of(2, 1));
