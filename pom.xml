@@ -44,6 +44,8 @@
     <it.processes>2</it.processes>
     <test.tier>1</test.tier>
     <test.options/>
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs> <!-- Failsafe does not read skipTests -->
     <test-jar.phase>package</test-jar.phase>
     <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong. -->
     <test.groups/>
