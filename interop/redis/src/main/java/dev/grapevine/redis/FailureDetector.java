@@ -193,7 +193,7 @@ final class FailureDetector {
                             : List.of(sender.name() + " has been waiting for a pong since "
                                     + EventHistory.formatTime(context.toEpochMillis(pingSentAt))));
         if (flags == 0 || node == context.cluster.self) return;
-        // An observer may not know all masters, so it counts no quorum itself but adopts the servers' verdict.
+        // An observer may not know all masters, so it counts no quorum itself but adopts the servers' decision.
         if (!context.settings.isObserver()) markFailedIfQuorum(node);
         else if ((flags & Flags.FAIL) != 0 && node.is(Flags.PFAIL))
             markFailed(node, sender.name() + " lists it as failed");
