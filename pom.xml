@@ -73,6 +73,7 @@
     <fastcsv.version>4.4.0</fastcsv.version>
     <spark.version>4.3.0</spark.version>
     <uplot.version>1.6.30</uplot.version>
+    <xchart.version>4.0.3</xchart.version>
     <preact.version>10.26.4</preact.version>
     <progressbar.version>0.10.2</progressbar.version>
     <archunit.version>1.4.2</archunit.version>
@@ -160,6 +161,7 @@
       <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId><version>${config.version}</version></dependency>
       <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
       <dependency><groupId>org.apache.spark</groupId><artifactId>spark-core_2.13</artifactId><version>${spark.version}</version></dependency>
+      <dependency><groupId>org.knowm.xchart</groupId><artifactId>xchart</artifactId><version>${xchart.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>${uplot.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version></dependency>
       <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>

@@ -124,6 +124,11 @@ public final class Ring {
         return table().owners(Slots.of(key, id), count);
     }
 
+    /** Returns the number of members that keys are spread over; 0 while this node cannot know. */
+    public int size() {
+        return table().participants().size();
+    }
+
     private OwnerTable table() {
         State now = state;
         return isValid(now) ? now.ring.owners() : OwnerTable.EMPTY;
@@ -217,7 +222,7 @@ public final class Ring {
 
     @Override
     public String toString() {
-        int size = table().participants().size();
+        int size = size();
         return unavailableReason()
                 .orElse("ring " + name + " (" + size + (size == 1 ? " member, " : " members, ")
                         + (isExclusive() ? "exclusive" : "not exclusive") + (isStable() ? ")" : ", rebalancing)"));

@@ -1,6 +1,7 @@
 package dev.grapevine.cli;
 
 import dev.grapevine.cli.epidemic.EpidemicCommand;
+import dev.grapevine.cli.scale.ScaleCommand;
 import dev.grapevine.cli.sim.FuzzCommand;
 import dev.grapevine.cli.sim.RunCommand;
 import dev.grapevine.cli.sim.SweepCommand;
@@ -18,6 +19,7 @@ import picocli.CommandLine.Command;
             RunCommand.class,
             FuzzCommand.class,
             SweepCommand.class,
+            ScaleCommand.class,
             WhatIfCommand.class,
             TraceCommand.class,
             EpidemicCommand.class,

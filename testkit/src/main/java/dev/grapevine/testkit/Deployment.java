@@ -29,6 +29,11 @@ public final class Deployment<A> {
         return found;
     }
 
+    /** Drops the instance of a process that has ended, which would otherwise keep all its state in memory. */
+    void forget(Grapevine node) {
+        running.remove(node);
+    }
+
     void start(Grapevine node) {
         running.put(node, factory.apply(node));
     }

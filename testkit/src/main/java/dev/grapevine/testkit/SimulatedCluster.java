@@ -182,6 +182,7 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     private Grapevine boot(int index) {
+        if (index < nodes.size()) for (Deployment<?> deployment : deployments) deployment.forget(nodes.get(index));
         Grapevine.Builder builder = settings.apply(index);
         seedProvider.ifPresent(builder::seedProvider);
         for (int i = 0, left = seedProvider.isPresent() ? 0 : SEEDS; i < hosts.size() && left > 0; i++) {

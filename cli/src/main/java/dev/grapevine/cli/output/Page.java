@@ -215,6 +215,13 @@ public final class Page {
         return chart("lines", heading, note, xName, x, unit, lines);
     }
 
+    /** Like {@link #lines}, with a logarithmic x axis. */
+    public Page logLines(String heading, String note, String xName, double[] x, String unit, List<Line> lines) {
+        lines(heading, note, xName, x, unit, lines);
+        charts.getLast().put("logX", true);
+        return this;
+    }
+
     public Page bars(String heading, String note, String xName, double[] x, String unit, double[] heights) {
         return chart("bars", heading, note, xName, x, unit, List.of(new Line(unit, heights, false)));
     }

@@ -21,6 +21,7 @@ public final class Progress implements AutoCloseable {
     private final AtomicLong completed = new AtomicLong();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final @Nullable ProgressBar bar;
+    private volatile String note = "";
 
     Progress(Screen screen, String task, long total) {
         this.screen = screen;
@@ -47,7 +48,7 @@ public final class Progress implements AutoCloseable {
     private void log() {
         try {
             while (!closed.await(LOG_SECONDS, TimeUnit.SECONDS))
-                screen.errorLine(task + ": " + completed.get() + " of " + total);
+                screen.errorLine(task + ": " + completed.get() + " of " + total + (note.isEmpty() ? "" : "; " + note));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -65,8 +66,9 @@ public final class Progress implements AutoCloseable {
         if (bar != null) bar.step();
     }
 
-    /** Shows a message after the bar. */
+    /** Shows a message after the bar, or in the log lines. */
     public void note(String message) {
+        note = message;
         if (bar != null) bar.setExtraMessage(" " + message);
     }
 

@@ -42,6 +42,10 @@
       bands,
       series: [{ label: drawing.xName, value: legendValue }, ...lines]
     };
+    if (drawing.logX) {
+      options.scales.x = { time: false, distr: 3, range: (u, min, max) => [min / 1.2, max * 1.2] };
+      Object.assign(options.axes[0], { splits: () => x, filter: (u, ticks) => ticks });
+    }
     const plot = new uPlot(options, [x, ...values], place);
     return () => plot.setSize({ width: place.clientWidth, height: 320 });
   }

@@ -1,0 +1,124 @@
+package dev.grapevine.cli.scale;
+
+import dev.grapevine.cli.output.Numbers;
+import dev.grapevine.cli.scale.Measurement.Heap;
+import dev.grapevine.cli.scale.Measurement.Load;
+import dev.grapevine.cli.scale.Measurement.Recovery;
+import dev.grapevine.cli.scale.Measurement.Spread;
+import dev.grapevine.cli.scale.Measurement.Steady;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Lays measurements out as tables, with a row per figure and a column per cluster size. */
+final class Figures {
+    record Table(String heading, List<String> columns, List<List<String>> rows) {}
+
+    private final List<Measurement> sizes;
+    private final Map<String, Map<String, List<String>>> rowsByHeading = new LinkedHashMap<>();
+    private int column;
+
+    private Figures(List<Measurement> sizes) {
+        this.sizes = sizes;
+    }
+
+    static List<Table> tables(List<Measurement> sizes) {
+        Figures figures = new Figures(sizes);
+        List<String> columns = new ArrayList<>(List.of("members"));
+        for (Measurement size : sizes) {
+            figures.column++;
+            figures.add(size);
+            columns.add(Numbers.format(size.members()) + (size.partialView() ? " (partial view)" : ""));
+        }
+        List<Table> tables = new ArrayList<>();
+        figures.rowsByHeading.forEach(
+                (heading, rows) -> tables.add(new Table(heading, columns, List.copyOf(rows.values()))));
+        return tables;
+    }
+
+    private void add(Measurement size) {
+        Steady steady = size.steady();
+        if (steady != null) {
+            addLoad(steady.load());
+            addSpread("health change", steady.health());
+            addSpread("topic message", steady.topic());
+            put("Until the last member knows", "false failures meanwhile", whole(steady.falseFailures()));
+            addHeap(steady.heap());
+        }
+        addRecovery("All start at once", size.start());
+        addRecovery("A tenth restarts at once", size.restart());
+        addRecovery("A third returns from a partition", size.partition());
+        put("The simulation", "wall-clock time, s", whole(size.wallSeconds()));
+    }
+
+    private void addLoad(Load load) {
+        String heading = "Bytes sent per second and member";
+        put(heading, "mean", whole(load.mean()));
+        put(heading, "busiest member", whole(load.busiest()));
+        put(heading, "busiest / mean", times(load.busiest() / load.mean()));
+        put(heading, "share that crosses zones", whole(100 * load.crossZoneShare()) + " %");
+        if (load.payloadCrossings() != null)
+            put(heading, "zone crossings per topic payload", decimal(load.payloadCrossings()));
+        load.byProtocol().forEach((name, bytes) -> put(heading, "mean without headers: " + name, whole(bytes)));
+    }
+
+    private void addSpread(String update, @Nullable Spread spread) {
+        if (spread == null) return;
+        String heading = "Until the last member knows";
+        put(heading, update + ", median", seconds(spread.medianSeconds(), FleetRun.DRAIN_LIMIT));
+        put(heading, update + ", slowest", seconds(spread.maxSeconds(), FleetRun.DRAIN_LIMIT));
+        put(heading, update + ", missed deliveries", Numbers.format(spread.missed()));
+    }
+
+    private void addHeap(@Nullable Heap heap) {
+        if (heap == null) return;
+        String heading = "Heap per member, nothing shared";
+        put(heading, "total, KiB", whole(heap.bytes() / 1024.0));
+        if (heap.bytesPerInstance() != null) put(heading, "bytes per service instance", whole(heap.bytesPerInstance()));
+    }
+
+    private void addRecovery(String heading, @Nullable Recovery recovery) {
+        if (recovery == null) return;
+        put(heading, "false failures", whole(recovery.falseFailures()));
+        put(heading, "converged", seconds(recovery.seconds(), Convergence.LIMIT));
+        recovery.secondsByPart().forEach((part, time) -> put(heading, "converged: " + part, seconds(time, Convergence.LIMIT)));
+    }
+
+    private void put(String heading, String figure, String value) {
+        List<String> row = rowsByHeading
+                .computeIfAbsent(heading, unused -> new LinkedHashMap<>())
+                .computeIfAbsent(figure, unused -> new ArrayList<>(Collections.nCopies(sizes.size() + 1, "–")));
+        row.set(0, figure);
+        row.set(column, value);
+    }
+
+    /** Returns a figure of the steady phase; null if that phase or the figure is missing. */
+    static <T> @Nullable T steady(Measurement size, Function<Steady, @Nullable T> figure) {
+        return size.steady() == null ? null : figure.apply(size.steady());
+    }
+
+    /** Formats a time that is null or infinite if the wait ended at {@code limit}. */
+    static String seconds(@Nullable Double seconds, Duration limit) {
+        return seconds == null || seconds.isInfinite()
+                ? "not within " + limit.toSeconds() + " s"
+                : String.format(Locale.ROOT, seconds < 0.1 ? "%.4f s" : "%.2f s", seconds);
+    }
+
+    static String times(double factor) {
+        return String.format(Locale.ROOT, "%.2f times", factor);
+    }
+
+    static String whole(double value) {
+        return Numbers.format(Math.round(value));
+    }
+
+    private static String decimal(double value) {
+        return String.format(Locale.ROOT, "%,.1f", value);
+    }
+}

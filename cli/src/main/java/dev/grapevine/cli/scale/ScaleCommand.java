@@ -1,0 +1,223 @@
+package dev.grapevine.cli.scale;
+
+import dev.grapevine.cli.output.InterruptHandler;
+import dev.grapevine.cli.output.Numbers;
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Progress;
+import dev.grapevine.cli.scale.Workload.Part;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code grapevine sim scale}: measures one fleet workload at several cluster sizes. */
+@Command(
+        name = "scale",
+        description = {
+            "Run services, a ring, a topic and a map at several cluster sizes, and check that the load per member stays"
+                    + " flat and that convergence grows with log N.",
+            "The default sizes take up to half an hour and 16 GiB. Ctrl-C prints the results so far."
+        },
+        mixinStandardHelpOptions = true,
+        exitCodeList = {"0:no target was missed", "1:a target was missed, or the run is incomplete", "2:usage error"},
+        footer = {
+            "  # A first look",
+            "  grapevine sim scale --members 100,300 --without partition",
+            "  # All sizes, with tables and plots",
+            "  grapevine sim scale --out results --report scale.html",
+            "  # Your own fleet",
+            "  grapevine sim scale --members 500 --health-changes 600 --without ring,map"
+        })
+public final class ScaleCommand implements Callable<Integer> {
+    private static final int MIN_MEMBERS = 2 * Workload.PUBLISHERS;
+    private static final int MAX_MEMBERS = 60_000;
+    private static final int MAX_RATE = 60_000;
+    private static final long MAX_SECONDS = 3_600;
+    /** Beyond this share of live data, the collector would take over long before it gives up. */
+    private static final double MAX_HEAP_SHARE = 0.85;
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Option(
+            names = "--members",
+            paramLabel = "N",
+            split = ",",
+            defaultValue = "100,300,1000,3000,10000",
+            description = "The cluster sizes (default: ${DEFAULT-VALUE}).")
+    private List<Integer> members = new ArrayList<>();
+
+    @Option(
+            names = "--partial-view-from",
+            paramLabel = "N",
+            description = "From this size on, run only membership and the topic, with a partial view"
+                    + " (default: ${DEFAULT-VALUE}).")
+    private int partialViewFrom = 10_000;
+
+    @Option(
+            names = "--without",
+            paramLabel = "PART",
+            split = ",",
+            description = "Leave out features (services, ring, topic, map) or faults (restart, partition).")
+    private List<Part> without = new ArrayList<>();
+
+    @Option(names = "--restarts", paramLabel = "N", description = "Restarts per minute in the whole cluster (default: ${DEFAULT-VALUE}).")
+    private int restarts = 6;
+
+    @Option(names = "--health-changes", paramLabel = "N", description = "Health changes per minute (default: ${DEFAULT-VALUE}).")
+    private int healthChanges = 60;
+
+    @Option(names = "--map-writes", paramLabel = "N", description = "Map writes per minute (default: ${DEFAULT-VALUE}).")
+    private int mapWrites = 60;
+
+    @Option(names = "--messages", paramLabel = "N", description = "Topic messages per minute (default: ${DEFAULT-VALUE}).")
+    private int messages = 300;
+
+    @Option(names = "--duration", paramLabel = "TIME", description = "Virtual time under steady load (default: 1m).")
+    private Duration duration = Duration.ofMinutes(1);
+
+    @Option(names = "--partition", paramLabel = "TIME", description = "Virtual time that the partition lasts (default: 10m).")
+    private Duration partition = Duration.ofMinutes(10);
+
+    @Option(names = "--out", paramLabel = "DIR", description = "Write the tables (README.md), plots (PNG) and results.json there, after each size.")
+    private @Nullable Path out;
+
+    @Mixin
+    private Output.Seeded output = new Output.Seeded();
+
+    private final Map<Integer, Measurement> results = new ConcurrentSkipListMap<>();
+    private final List<String> problems = new CopyOnWriteArrayList<>();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Workload workload = workload();
+        for (int size : members) output.checkRange("--members", size, MIN_MEMBERS, MAX_MEMBERS);
+        output.checkRange("--partial-view-from", partialViewFrom, 0, Integer.MAX_VALUE);
+        output.checkDirectory("--out", out);
+        System.setProperty("java.awt.headless", "true");
+        if (!ObjectGraph.isAvailable())
+            output.printError("the heap is not measured; for that, start Java with"
+                    + ObjectGraph.OPENED.stream()
+                            .map(name -> " --add-opens=java.base/" + name + "=ALL-UNNAMED")
+                            .collect(Collectors.joining()));
+        try (InterruptHandler interrupts = new InterruptHandler()) {
+            Set<Integer> sizes = new TreeSet<>(members);
+            try (Progress progress = output.progress("scale", sizes.size()).withLogLines()) {
+                for (int size : sizes) {
+                    if (!interrupts.run(() -> measure(size, workload, progress))) {
+                        problems.add("Interrupted at " + Numbers.count(size, "member") + ".");
+                        break;
+                    }
+                    progress.step();
+                    if (out != null) report(workload).write(out);
+                }
+            }
+            ScaleReport report = report(workload);
+            if (out != null && interrupts.cancelled().get()) report.write(out);
+            return output.show(report, report.page(), report.succeeded());
+        }
+    }
+
+    private Workload workload() {
+        output.checkRange("--restarts", restarts, 0, MAX_RATE);
+        output.checkRange("--health-changes", healthChanges, 0, MAX_RATE);
+        output.checkRange("--map-writes", mapWrites, 0, MAX_RATE);
+        output.checkRange("--messages", messages, 0, MAX_RATE);
+        Set<Part> parts = EnumSet.allOf(Part.class);
+        without.forEach(parts::remove);
+        return new Workload(
+                parts,
+                restarts,
+                healthChanges,
+                mapWrites,
+                messages,
+                seconds("--duration", duration),
+                seconds("--partition", partition));
+    }
+
+    private long seconds(String option, Duration time) {
+        if (time.getNano() != 0 || time.isZero() || time.toSeconds() > MAX_SECONDS)
+            throw output.usageError(option + " must be whole seconds, from 1s to 1h");
+        return time.toSeconds();
+    }
+
+    /** Runs one size. If it fails, the other sizes and its own finished phases still count. */
+    private void measure(int size, Workload workload, Progress progress) {
+        String label = Numbers.count(size, "member");
+        progress.note(label + ": starting");
+        try {
+            simulate(size, workload, phase -> {
+                progress.note(label + ": " + phase);
+                checkHeap();
+            });
+        } catch (RuntimeException | AssertionError | OutOfMemoryError e) {
+            String problem = isOutOfMemory(e)
+                    ? label + " need more than " + Numbers.format(Runtime.getRuntime().maxMemory() >> 20)
+                            + " MiB of heap: set GRAPEVINE_OPTS=-Xmx..., or choose fewer --members."
+                    : "The simulation of " + label + " failed: " + e;
+            problems.add(problem);
+            output.printError(problem);
+        }
+    }
+
+    private void simulate(int size, Workload workload, Consumer<String> progress) {
+        System.gc(); // or checkHeap would see the previous size
+        boolean hasPartialView = size >= partialViewFrom;
+        try (Fleet fleet = new Fleet(size, hasPartialView, hasPartialView ? workload.forPartialView() : workload, output.seed(1))) {
+            new FleetRun(fleet, progress).run(measurement -> results.put(size, measurement));
+        }
+    }
+
+    private static void checkHeap() {
+        double limit = MAX_HEAP_SHARE * Runtime.getRuntime().maxMemory();
+        if (heapAfterLastCollection() < limit) return;
+        System.gc(); // the last collection may have been a partial one
+        if (heapAfterLastCollection() >= limit) throw new OutOfMemoryError();
+    }
+
+    private static long heapAfterLastCollection() {
+        long bytes = 0;
+        for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
+            MemoryUsage usage = pool.getCollectionUsage();
+            if (pool.getType() == MemoryType.HEAP && usage != null) bytes += usage.getUsed();
+        }
+        return bytes;
+    }
+
+    private static boolean isOutOfMemory(@Nullable Throwable failure) {
+        return failure != null && (failure instanceof OutOfMemoryError || isOutOfMemory(failure.getCause()));
+    }
+
+    private ScaleReport report(Workload workload) {
+        List<String> arguments = Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
+        List<Measurement> sizes = List.copyOf(results.values());
+        return new ScaleReport(
+                "grapevine " + String.join(" ", arguments),
+                output.seed(1),
+                workload,
+                List.copyOf(problems),
+                Target.all(sizes),
+                sizes);
+    }
+}

@@ -1,0 +1,96 @@
+package dev.grapevine.cli.scale;
+
+import dev.grapevine.cli.output.Numbers;
+import dev.grapevine.cli.output.Page;
+import dev.grapevine.cli.scale.Figures.Table;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The result of {@code sim scale}, and its {@code --json} document.
+ *
+ * @param command repeats the run
+ * @param problems why the run is incomplete; empty if it is not
+ */
+record ScaleReport(
+        String command,
+        long seed,
+        Workload workload,
+        List<String> problems,
+        List<Target> targets,
+        List<Measurement> sizes) {
+    private static final String TITLE = "One fleet workload at several cluster sizes";
+
+    private long count(boolean met) {
+        return targets.stream().filter(target -> Boolean.valueOf(met).equals(target.met())).count();
+    }
+
+    boolean succeeded() {
+        return problems.isEmpty() && count(false) == 0;
+    }
+
+    private String summary() {
+        long unmeasured = targets.size() - count(true) - count(false);
+        return Numbers.count(count(true), "target") + " met, " + count(false) + " not met"
+                + (unmeasured == 0 ? "." : ", " + unmeasured + " not measured.");
+    }
+
+    private List<Table> tables() {
+        List<Table> tables = new ArrayList<>();
+        tables.add(new Table(
+                "Targets",
+                List.of("target", "measured (worst size)", "verdict"),
+                targets.stream()
+                        .map(target -> List.of(target.target(), target.measured(), target.verdict()))
+                        .toList()));
+        tables.addAll(Figures.tables(sizes));
+        return tables;
+    }
+
+    private String setting() {
+        boolean hasPartialView = sizes.stream().anyMatch(Measurement::partialView);
+        return workload.describe() + (hasPartialView ? " With a partial view there are no services, ring or map." : "");
+    }
+
+    Page page() {
+        Page page = new Page(TITLE).text(setting());
+        for (Table table : tables()) page.table(table.heading(), table.columns(), table.rows());
+        for (Plot plot : Plot.all(sizes))
+            page.logLines(plot.title(), "In " + plot.unit() + ".", "members", plot.members(), plot.unit(), plot.lines());
+        for (String problem : problems) page.outcome(false, problem);
+        return page.outcome(succeeded(), summary()).reproduceWith(command);
+    }
+
+    /** Writes {@code README.md} with the tables, the plots that it shows, and {@code results.json}. */
+    void write(Path directory) throws IOException {
+        JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValue(directory.resolve("results.json"), this);
+        StringBuilder text = new StringBuilder("# " + TITLE + "\n\nWritten by `" + command + "`.\n\n");
+        text.append(setting()).append("\n\n");
+        for (String problem : problems) text.append("**").append(problem).append("**\n\n");
+        text.append(summary()).append('\n');
+        for (Table table : tables()) {
+            text.append("\n## ").append(table.heading()).append("\n\n").append(markdownRow(table.columns()));
+            text.append("|---".repeat(table.columns().size())).append("|\n");
+            for (List<String> row : table.rows()) text.append(markdownRow(row));
+        }
+        text.append("\n## Plots\n");
+        try {
+            for (Plot plot : Plot.all(sizes)) {
+                Files.write(directory.resolve(plot.file()), plot.png());
+                text.append("\n![").append(plot.title()).append("](").append(plot.file()).append(")\n");
+            }
+        } catch (LinkageError | InternalError | RuntimeException noFonts) {
+            text.append("\nThis Java cannot draw images (").append(noFonts);
+            text.append("). Install fontconfig and a font, or use `--report`.\n");
+        }
+        Files.writeString(directory.resolve("README.md"), text);
+    }
+
+    private static String markdownRow(List<String> cells) {
+        return "| " + String.join(" | ", cells) + " |\n";
+    }
+}

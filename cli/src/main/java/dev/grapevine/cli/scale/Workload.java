@@ -1,0 +1,67 @@
+package dev.grapevine.cli.scale;
+
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Set;
+
+/**
+ * What a fleet does. The rates are those of the whole cluster, whatever its size.
+ *
+ * @param steadySeconds how long the steady load is measured, in virtual time
+ * @param partitionSeconds how long the partition lasts, in virtual time
+ */
+record Workload(
+        Set<Part> parts,
+        int restartsPerMinute,
+        int healthChangesPerMinute,
+        int mapWritesPerMinute,
+        int messagesPerMinute,
+        long steadySeconds,
+        long partitionSeconds) {
+    static final int ZONES = 3;
+    static final int SERVICES_PER_MEMBER = 3;
+    static final int SERVICE_NAMES = 50;
+    static final int PUBLISHERS = 10;
+    static final int MESSAGE_BYTES = 100;
+    static final int MAP_KEYS = 100;
+
+    /** The features in use, and the faults that follow the steady load. */
+    enum Part {
+        SERVICES,
+        RING,
+        TOPIC,
+        MAP,
+        RESTART,
+        PARTITION
+    }
+
+    boolean has(Part part) {
+        return parts.contains(part);
+    }
+
+    Duration steady() {
+        return Duration.ofSeconds(steadySeconds);
+    }
+
+    /** Returns this workload without the features that need the full member list. */
+    Workload forPartialView() {
+        Set<Part> left = EnumSet.of(Part.TOPIC, Part.RESTART, Part.PARTITION);
+        left.retainAll(parts);
+        return new Workload(left, restartsPerMinute, 0, 0, messagesPerMinute, steadySeconds, partitionSeconds);
+    }
+
+    String describe() {
+        StringBuilder text = new StringBuilder("Members in " + ZONES + " zones");
+        if (has(Part.SERVICES)) text.append(", " + SERVICES_PER_MEMBER + " services each");
+        if (has(Part.RING)) text.append(", one ring");
+        if (has(Part.TOPIC)) text.append(", one topic with " + PUBLISHERS + " publishers");
+        if (has(Part.MAP)) text.append(", one map");
+        text.append(". Per minute in the whole cluster: restarts ").append(restartsPerMinute);
+        if (has(Part.SERVICES)) text.append(", health changes ").append(healthChangesPerMinute);
+        if (has(Part.MAP)) text.append(", map writes ").append(mapWritesPerMinute);
+        if (has(Part.TOPIC)) text.append(", messages of " + MESSAGE_BYTES + " bytes ").append(messagesPerMinute);
+        text.append(". Load is averaged over ").append(steadySeconds).append(" s");
+        if (has(Part.PARTITION)) text.append("; the partition lasts ").append(partitionSeconds).append(" s");
+        return text.append('.').toString();
+    }
+}

@@ -1,0 +1,3 @@
+/** {@code grapevine sim scale}: one fleet workload at several cluster sizes, measured against targets. */
+@org.jspecify.annotations.NullMarked
+package dev.grapevine.cli.scale;
