@@ -26,7 +26,7 @@ public final class RingOwners {
     /** Returns the owners among the live members that take part in the ring with this name. */
     public static RingOwners of(String ring, List<Member> members) {
         long ringId = RingMembers.idOf(ring);
-        return new RingOwners(ringId, new RingMembers(ringId, members).owners(OwnerTable.EMPTY));
+        return new RingOwners(ringId, RingMembers.of(ringId, members).owners(OwnerTable.EMPTY));
     }
 
     /** Returns the name of the member that owns a key, or is about to; empty if no live member takes part. */

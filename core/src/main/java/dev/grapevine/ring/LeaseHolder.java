@@ -22,6 +22,7 @@ final class LeaseHolder {
     private final Map<Long, Slots> releasing = new HashMap<>(); // by process
     private Configuration configuration = Configuration.NONE;
     private @Nullable Entry entry;
+    private final OwnSlots ownSlots = new OwnSlots();
     private OwnerTable table = OwnerTable.EMPTY;
     private long lastSince;
     private boolean isSettled;
@@ -109,7 +110,7 @@ final class LeaseHolder {
     }
 
     private Slots slots(String self) {
-        Slots mine = table.slotsOf(self, weight);
+        Slots mine = ownSlots.in(table, self, weight);
         Slots missing = mine.minus(holdings.slots());
         if (missing.isEmpty()) return mine;
         List<Entry> owners = owners();

@@ -6,12 +6,14 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.OpenRing;
 import dev.grapevine.ring.Coordination.Goal;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A ring that this node has opened: follows the member list, runs the {@link Coordination} and publishes its outcome. */
 final class LocalRing {
-    /** Reading the member list is O(N), so a burst of changes is read at once. */
+    /** Reading copies lists of N references, so a burst of changes is read at once. That bounds the share of CPU time. */
     private static final long READ_NANOS_PER_MEMBER = 250_000;
 
     private final String name;
@@ -20,6 +22,7 @@ final class LocalRing {
     private Coordination coordination = new PeerCoordination(holdings);
     private RingMembers members = RingMembers.NONE;
     private String warning = "";
+    private List<Member> listed = List.of(); // what members was read from
     private boolean membersChanged = true;
     private long readNanos;
     private @Nullable Member self; // the record that the goal was derived from
@@ -87,19 +90,40 @@ final class LocalRing {
             goal = new Goal(takesPart ? RingMembers.weight(self) : Coordination.ABSENT, settings.expected());
             onAnnouncement();
         }
-        if (membersChanged && context.nowNanos() >= readNanos) {
-            membersChanged = false;
-            readNanos = context.nowNanos() + context.node().liveMembers() * READ_NANOS_PER_MEMBER;
-            members = new RingMembers(
-                    context.ringId(), context.node().freshSnapshot().members());
-            warning = members.warning(settings.expected());
-            if (warning.isEmpty()
-                    && goal.weight() <= 0
-                    && members.live().stream().allMatch(member -> member.ring().weight() == 0))
-                warning = "has no owners: no live member has its tag and a weight above 0";
-        }
+        if (context.nowNanos() >= nextReadNanos()) read(context);
         coordination.advance(goal, members, context);
         publish(events);
+    }
+
+    private long nextReadNanos() {
+        return membersChanged ? readNanos : Long.MAX_VALUE;
+    }
+
+    private void read(RingContext context) {
+        membersChanged = false;
+        readNanos = context.nowNanos() + context.node().liveMembers() * READ_NANOS_PER_MEMBER;
+        List<Member> before = listed;
+        listed = context.node().freshSnapshot().members();
+        members = members.with(context.ringId(), changedNames(before, listed), context.node()::member);
+        warning = members.warning(settings.expected());
+        if (warning.isEmpty()
+                && goal.weight() <= 0
+                && members.live().stream().allMatch(member -> member.ring().weight() == 0))
+            warning = "has no owners: no live member has its tag and a weight above 0";
+    }
+
+    /** Compares by position, since a change leaves most records in place. Events do not cover every change. */
+    @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
+    private static SortedSet<String> changedNames(List<Member> before, List<Member> after) {
+        SortedSet<String> names = new TreeSet<>();
+        for (int i = 0; i < Math.max(before.size(), after.size()); i++) {
+            Member old = i < before.size() ? before.get(i) : null;
+            Member current = i < after.size() ? after.get(i) : null;
+            if (old == current) continue;
+            if (old != null) names.add(old.name());
+            if (current != null) names.add(current.name());
+        }
+        return names;
     }
 
     private void publish(Consumer<Event> events) {
@@ -130,6 +154,6 @@ final class LocalRing {
     }
 
     long nextDeadlineNanos() {
-        return Math.min(coordination.nextDeadlineNanos(), membersChanged ? readNanos : Long.MAX_VALUE);
+        return Math.min(coordination.nextDeadlineNanos(), nextReadNanos());
     }
 }

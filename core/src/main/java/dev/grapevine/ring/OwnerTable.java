@@ -3,7 +3,8 @@ package dev.grapevine.ring;
 import dev.grapevine.core.Recordable;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -28,12 +29,12 @@ public final class OwnerTable implements Recordable {
     /** A table without owners. */
     public static final OwnerTable EMPTY = new OwnerTable(List.of());
 
+    private static final Comparator<Participant> BY_NAME = Comparator.comparing(Participant::name);
+
     private final List<Participant> participants;
-    private final List<Optional<String>> names = new ArrayList<>(); // preallocated, so that a lookup allocates nothing
+    private final List<Optional<String>> names; // preallocated, so that a lookup allocates nothing
     private final long[] hashes;
     private final int[] weights;
-    private @Nullable Participant lastAsked; // with its slots; only the machine uses these
-    private Slots lastSlots = Slots.NONE;
     private char @Nullable [] owners; // cache: 0 is unknown, n is participant n - 1; races are benign
 
     /**
@@ -42,22 +43,37 @@ public final class OwnerTable implements Recordable {
      * @param participants sorted by name, fewer than 65,535
      */
     public OwnerTable(List<Participant> participants) {
+        this(participants, null);
+    }
+
+    /** Takes what it can from the previous table, since a change leaves nearly all participants as they are. */
+    @SuppressWarnings("ReferenceEquality") // most are the same instance, and this saves reading them
+    private OwnerTable(List<Participant> participants, @Nullable OwnerTable previous) {
         if (participants.size() >= Character.MAX_VALUE)
             throw new IllegalArgumentException("a ring must have fewer than 65535 members");
         this.participants = List.copyOf(participants);
         hashes = new long[participants.size()];
         weights = new int[participants.size()];
-        for (int i = 0; i < hashes.length; i++) {
-            String name = participants.get(i).name();
-            names.add(Optional.of(name));
-            hashes[i] = Hash.of(name);
-            weights[i] = participants.get(i).weight();
+        names = new ArrayList<>(participants.size());
+        List<Participant> old = previous == null ? List.of() : previous.participants;
+        for (int i = 0, j = 0; i < hashes.length; i++) {
+            Participant participant = participants.get(i);
+            while (j < old.size() && old.get(j) != participant && BY_NAME.compare(old.get(j), participant) <= 0) j++;
+            if (previous != null && j < old.size() && old.get(j) == participant) {
+                names.add(previous.names.get(j));
+                hashes[i] = previous.hashes[j];
+                weights[i] = previous.weights[j++];
+            } else {
+                names.add(Optional.of(participant.name()));
+                hashes[i] = Hash.of(participant.name());
+                weights[i] = participant.weight();
+            }
         }
     }
 
     /** Returns this table if it has these participants, which keeps its cache, and otherwise a new one. */
     OwnerTable with(List<Participant> next) {
-        return next.equals(participants) ? this : new OwnerTable(next);
+        return next.equals(participants) ? this : new OwnerTable(next, this);
     }
 
     /** Returns the participants, sorted by name. */
@@ -105,52 +121,31 @@ public final class OwnerTable implements Recordable {
         return best;
     }
 
-    /** Returns the slots in which a member of this name and weight outranks all other participants. */
-    Slots slotsOf(String name, int weight) {
-        if (weight <= 0) return Slots.NONE;
-        Participant asked = new Participant(name, weight, "");
-        if (!asked.equals(lastAsked)) lastSlots = computeSlots(name, weight);
-        lastAsked = asked;
-        return lastSlots;
+    /** Returns the index of the participant with this name; negative if there is none. */
+    int indexOf(String name) {
+        return Collections.binarySearch(participants, new Participant(name, 1, ""), BY_NAME);
     }
 
-    private Slots computeSlots(String name, int weight) {
-        long hash = Hash.of(name);
-        int self = names.indexOf(Optional.of(name));
-        long[] words = new long[Slots.WORDS];
-        long[] draws = new long[Long.SIZE];
-        Arrays.fill(words, -1);
-        // Each rival sees only the slots that are left, so the work grows with log N.
-        for (int word = 0; word < Slots.WORDS; word++) {
-            for (int bit = 0; bit < Long.SIZE; bit++) draws[bit] = draw(hash, word << 6 | bit);
-            for (int rival = 0; rival < hashes.length && words[word] != 0; rival++) {
-                if (rival == self) continue;
-                long won = 0;
-                for (long bits = words[word]; bits != 0; bits &= bits - 1) {
-                    int bit = Long.numberOfTrailingZeros(bits);
-                    won |= margin(draws[bit], weight, draw(hashes[rival], word << 6 | bit), weights[rival])
-                            >>> 63
-                            << bit;
-                }
-                words[word] = won;
-            }
-        }
-        return new Slots(words);
+    /** Returns the name hash of the participant at this index. */
+    long hash(int index) {
+        return hashes[index];
+    }
+
+    /** Returns whether the participant at this index ranks after a member with this {@link #draw} and weight. */
+    boolean isOutranked(int index, int slot, long draw, int weight) {
+        return wins(draw, weight, draw(hashes[index], slot), weights[index]);
     }
 
     /** Returns whether the participant at index {@code first} ranks before the one at {@code second}. */
     boolean outranks(int first, int second, int slot) {
-        return margin(draw(hashes[first], slot), weights[first], draw(hashes[second], slot), weights[second]) < 0;
+        return isOutranked(second, slot, draw(hashes[first], slot), weights[first]);
     }
 
-    /** Returns a negative number if the first draw wins. A number rather than a boolean keeps loops free of branches. */
-    private static long margin(long draw, int weight, long otherDraw, int otherWeight) {
-        return weight == otherWeight
-                ? otherDraw - draw
-                : Double.compare(cost(draw, weight), cost(otherDraw, otherWeight));
+    private static boolean wins(long draw, int weight, long otherDraw, int otherWeight) {
+        return weight == otherWeight ? draw > otherDraw : cost(draw, weight) < cost(otherDraw, otherWeight);
     }
 
-    private static long draw(long nameHash, int slot) {
+    static long draw(long nameHash, int slot) {
         return Hash.mix(nameHash + slot * 0x9E37_79B9_7F4A_7C15L) >>> 11;
     }
 

@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Ownership in a ring without a quorum, which follows the member list and so stays available in a partition.
@@ -44,7 +46,9 @@ final class PeerCoordination implements Coordination {
 
     private final Holdings holdings;
     private final Map<String, Claim> claims = new TreeMap<>(); // of others, not granted yet
+    private final SortedSet<String> untried = new TreeSet<>(); // those of them that may be grantable by now
     private final Map<String, Granted> grants = new HashMap<>(); // for this node's claim; never iterated
+    private final OwnSlots ownSlots = new OwnSlots();
     private RingMembers members = RingMembers.NONE;
     private OwnerTable table = OwnerTable.EMPTY;
     private int weight = ABSENT;
@@ -69,6 +73,7 @@ final class PeerCoordination implements Coordination {
     public void onMessage(Address from, RingMessage.Body message, RingContext context) {
         if (message instanceof Claim claim && context.node().member(claim.member()) != null) {
             boolean isRetry = claims.put(claim.member(), claim) != null;
+            untried.add(claim.member());
             if (isRetry && !holdings.isReleased()) tryGrant(claim, context); // in part, since a listener is slow
         }
         if (message instanceof Grant grant && grant.claimId() == claimId && !isEstablished) {
@@ -94,6 +99,7 @@ final class PeerCoordination implements Coordination {
             if (needsUpdate) backoff = Math.min(backoff, 1);
             members = current;
             table = members.owners(table);
+            untried.addAll(claims.keySet());
         }
         unavailableReason = blocker(goal, context);
         if (context.hasPassed(validUntil) || !unavailableReason.isEmpty()) {
@@ -103,6 +109,7 @@ final class PeerCoordination implements Coordination {
         if (now >= refreshNanos || context.hasPassed(validUntil)) {
             refreshNanos = now + REFRESH_NANOS;
             validUntil = context.after(VALID_NANOS);
+            untried.addAll(claims.keySet()); // no event announces a mere change of incarnation
         }
         if (goal.weight() != weight) {
             if (goal.weight() > weight) startClaim(context);
@@ -111,7 +118,7 @@ final class PeerCoordination implements Coordination {
         }
         if (needsUpdate || now >= acquireNanos) update(context);
         if (weight > announcedWeight || holdings.isReleased()) announcedWeight = weight;
-        if (holdings.isReleased()) claims.values().removeIf(claim -> tryGrant(claim, context));
+        if (holdings.isReleased()) grantClaims(context);
         if (now >= nextClaimNanos()) sendClaims(context);
     }
 
@@ -139,7 +146,7 @@ final class PeerCoordination implements Coordination {
         if (mayAcquire && !isEstablished)
             isEstablished = members.live().stream().allMatch(peer -> hasGranted(peer, context));
         if (isEstablished) grants.clear();
-        Slots mine = table.slotsOf(context.selfName(), weight);
+        Slots mine = ownSlots.in(table, context.selfName(), weight);
         Slots missing = mine.minus(holdings.slots());
         Slots acquired =
                 !mayAcquire || missing.isEmpty() ? Slots.NONE : isEstablished ? missing : granted(missing, context);
@@ -147,9 +154,8 @@ final class PeerCoordination implements Coordination {
     }
 
     private boolean isAnnounced(RingContext context) {
-        return members.live().stream()
-                .anyMatch(entry ->
-                        entry.name().equals(context.selfName()) && entry.ring().weight() == weight);
+        Live self = members.live(context.selfName());
+        return self != null && self.ring().weight() == weight;
     }
 
     private boolean hasGranted(Live peer, RingContext context) {
@@ -176,6 +182,12 @@ final class PeerCoordination implements Coordination {
                             : new Progress(granted.isEstablished() ? 0 : 1, 0, granted.releasing()));
         }
         return Handoff.available(missing, table, self, progress);
+    }
+
+    private void grantClaims(RingContext context) {
+        for (String claimant : untried)
+            claims.computeIfPresent(claimant, (name, claim) -> tryGrant(claim, context) ? null : claim);
+        untried.clear();
     }
 
     /** Returns whether the claim is settled, by a grant or because its sender is gone. */

@@ -8,46 +8,117 @@ import dev.grapevine.ring.OwnerTable.Participant;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The members that take part in one ring, according to a member list. Immutable. */
 public final class RingMembers {
-    static final RingMembers NONE = new RingMembers(0, List.of());
+    static final RingMembers NONE = new RingMembers(List.of(), List.of());
 
     private static final String WEIGHT_TAG = "weight";
     private static final String ZONE_TAG = "zone";
     private static final Pattern WEIGHT_PATTERN = Pattern.compile("[0-9]{1,9}");
     private static final int MAX_LISTED_NAMES = 10;
 
-    /** A live member and its entry for this ring. */
-    record Live(Member member, OpenRing ring) {
-        String name() {
-            return member.name();
+    /**
+     * A live member and its entry for this ring, with what follows from them so that it is derived only once.
+     *
+     * @param hash of the process and its weight
+     */
+    record Live(
+            String name,
+            Member member,
+            OpenRing ring,
+            Participant participant,
+            long hash,
+            boolean hasValidWeight) {
+        static Live of(Member member, OpenRing ring) {
+            return new Live(
+                    member.name(),
+                    member,
+                    ring,
+                    new Participant(member.name(), ring.weight(), zone(member)),
+                    Hash.join(member.identityTag(), ring.weight()),
+                    weightError(member.tags()).isEmpty());
         }
     }
 
-    private final List<Live> live = new ArrayList<>();
-    private final List<String> failed = new ArrayList<>();
+    private final List<Live> live;
+    private final List<String> failed;
     private long hash;
     private int expected;
+    private int lowestExpected = Integer.MAX_VALUE;
+    private boolean hasValidWeights = true;
+
+    private RingMembers(List<Live> live, List<String> failed) {
+        this.live = live;
+        this.failed = failed;
+        for (Live entry : live) {
+            hash = Hash.join(hash, entry.hash);
+            expected = Math.max(expected, entry.ring.expected());
+            lowestExpected = Math.min(lowestExpected, entry.ring.expected());
+            hasValidWeights &= entry.hasValidWeight;
+        }
+    }
 
     /** Selects the ring's members from a member list in any order. */
-    public RingMembers(long ringId, List<Member> members) {
-        for (Member member : members) {
-            OpenRing ring = find(member, ringId);
-            if (ring != null && member.isLive()) live.add(new Live(member, ring));
-            else if (ring != null && member.status() == Status.FAILED) failed.add(member.name());
+    public static RingMembers of(long ringId, List<Member> members) {
+        SortedMap<String, Member> byName = new TreeMap<>();
+        for (Member member : members) byName.put(member.name(), member);
+        return NONE.with(ringId, byName.keySet(), byName::get);
+    }
+
+    /**
+     * Returns these members with some of them read again.
+     *
+     * @param changed names in ascending order
+     * @param lookup returns null for a member that is no longer listed
+     */
+    RingMembers with(long ringId, Collection<String> changed, Function<String, @Nullable Member> lookup) {
+        List<Live> nextLive = new ArrayList<>(live.size() + changed.size());
+        List<String> newlyFailed = new ArrayList<>();
+        int copied = 0;
+        for (String name : changed) {
+            int index = indexOf(name);
+            nextLive.addAll(live.subList(copied, index < 0 ? -index - 1 : index));
+            copied = index < 0 ? -index - 1 : index + 1;
+            Member member = lookup.apply(name);
+            OpenRing ring = member == null ? null : find(member, ringId);
+            if (member == null || ring == null) continue;
+            if (member.isLive()) nextLive.add(Live.of(member, ring));
+            else if (member.status() == Status.FAILED) newlyFailed.add(name);
         }
-        live.sort(Comparator.comparing(Live::name));
-        failed.sort(null);
-        for (Live entry : live) {
-            hash = Hash.join(hash, Hash.join(entry.member.identityTag(), entry.ring.weight()));
-            expected = Math.max(expected, entry.ring.expected());
+        nextLive.addAll(live.subList(copied, live.size()));
+        List<String> nextFailed = new ArrayList<>(failed);
+        nextFailed.removeIf(changed::contains);
+        nextFailed.addAll(newlyFailed);
+        nextFailed.sort(null);
+        return new RingMembers(nextLive, nextFailed);
+    }
+
+    /** Searches the live members, with the result of {@link java.util.Collections#binarySearch}. */
+    private int indexOf(String name) {
+        int low = 0;
+        for (int high = live.size() - 1; low <= high; ) {
+            int middle = low + high >>> 1;
+            int order = live.get(middle).name.compareTo(name);
+            if (order == 0) return middle;
+            if (order < 0) low = middle + 1;
+            else high = middle - 1;
         }
+        return -low - 1;
+    }
+
+    /** Returns the live member with this name; null if there is none. */
+    @Nullable
+    Live live(String name) {
+        int index = indexOf(name);
+        return index < 0 ? null : live.get(index);
     }
 
     /** Returns the id of the ring with this name. */
@@ -91,16 +162,17 @@ public final class RingMembers {
 
     /** Returns the owners that follow from the member list alone. With a quorum, the voters have the last word. */
     public OwnerTable owners(OwnerTable previous) {
-        List<Participant> participants = new ArrayList<>();
+        List<Participant> participants = new ArrayList<>(live.size());
         for (Live entry : live)
             if (entry.ring.weight() > 0 && (expected == 0 || entry.ring.expected() > 0))
-                participants.add(new Participant(entry.name(), entry.ring.weight(), zone(entry.member)));
+                participants.add(entry.participant);
         return previous.with(participants);
     }
 
     /** Returns what is wrong with the settings, seen from a node that expects this size; empty if nothing is. */
     String warning(int ownExpected) {
-        for (Live entry : live) {
+        boolean allAgree = expected == ownExpected && lowestExpected == ownExpected && hasValidWeights;
+        for (Live entry : allAgree ? List.<Live>of() : live) {
             if (entry.ring.expected() != ownExpected)
                 return "has " + describe(ownExpected) + " here, but " + describe(entry.ring.expected()) + " at "
                         + entry.name() + ": the highest applies, and members without a quorum own nothing";

@@ -26,6 +26,12 @@ public final class Slots implements Recordable {
         size = countBelow(WORDS);
     }
 
+    static Slots all() {
+        long[] words = new long[WORDS];
+        Arrays.fill(words, -1);
+        return new Slots(words);
+    }
+
     /** Returns the slot of a key. Different rings distribute the same keys independently. */
     public static int of(String key, long ringId) {
         return (int) (Hash.mix(Hash.of(key) + ringId) >>> 48);

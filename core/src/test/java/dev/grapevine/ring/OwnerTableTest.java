@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -94,10 +95,30 @@ class OwnerTableTest {
         OwnerTable table = new OwnerTable(
                 List.of(new Participant("a", 1, ""), new Participant("b", 3, ""), new Participant("c", 1, "")));
         for (Participant member : table.participants()) {
-            Slots slots = table.slotsOf(member.name(), member.weight());
+            Slots slots = new OwnSlots().in(table, member.name(), member.weight());
             assertThat(slots.size()).isEqualTo(slots(table, member.name()));
             assertThat(slots.filter(slot -> table.owner(slot).orElseThrow().equals(member.name())))
                     .isEqualTo(slots);
+        }
+    }
+
+    @Test
+    void aMembersSlotsFollowAnySequenceOfChanges() {
+        Random random = new Random(1);
+        TreeMap<String, Participant> present = new TreeMap<>();
+        OwnerTable table = OwnerTable.EMPTY;
+        OwnSlots followed = new OwnSlots();
+        for (int step = 0; step < 30; step++) {
+            for (int changes = 1 + random.nextInt(step % 5 == 0 ? 20 : 2); changes > 0; changes--) {
+                String name = "node-" + random.nextInt(12);
+                if (random.nextInt(3) == 0) present.remove(name);
+                else present.put(name, new Participant(name, step > 24 ? 1 + random.nextInt(2) : 1, ""));
+            }
+            present.putIfAbsent("node-5", new Participant("node-5", 1, ""));
+            table = table.with(List.copyOf(present.values()));
+            OwnerTable fresh = new OwnerTable(table.participants());
+            assertThat(followed.in(table, "node-5", present.get("node-5").weight()))
+                    .isEqualTo(Slots.all().filter(slot -> fresh.owner(slot).equals(Optional.of("node-5"))));
         }
     }
 
