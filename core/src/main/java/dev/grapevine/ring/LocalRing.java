@@ -6,6 +6,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.OpenRing;
 import dev.grapevine.ring.Coordination.Goal;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;

@@ -64,6 +64,7 @@ final class Fleet implements AutoCloseable {
         if (workload.has(Part.SERVICES))
             for (int i = 0; i < Workload.SERVICES_PER_MEMBER; i++) node.services().register(service(member, i));
         if (workload.has(Part.RING)) {
+            if (workload.quorum()) ring(member).quorum(size());
             ring(member).onAssigned(keys -> {});
             ring(member).onRevoked(keys -> {});
         }

@@ -82,6 +82,9 @@ public final class ScaleCommand implements Callable<Integer> {
             description = "Leave out features (services, ring, topic, map) or faults (restart, partition).")
     private List<Part> without = new ArrayList<>();
 
+    @Option(names = "--quorum", description = "Give the ring a quorum, so that ownership is a lease.")
+    private boolean quorum;
+
     @Option(names = "--restarts", paramLabel = "N", description = "Restarts per minute in the whole cluster (default: ${DEFAULT-VALUE}).")
     private int restarts = 6;
 
@@ -146,8 +149,10 @@ public final class ScaleCommand implements Callable<Integer> {
         output.checkRange("--messages", messages, 0, MAX_RATE);
         Set<Part> parts = EnumSet.allOf(Part.class);
         without.forEach(parts::remove);
+        if (quorum && !parts.contains(Part.RING)) throw output.usageError("--quorum needs the ring, which --without omits");
         return new Workload(
                 parts,
+                quorum,
                 restarts,
                 healthChanges,
                 mapWrites,

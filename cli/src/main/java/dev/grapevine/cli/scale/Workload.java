@@ -7,11 +7,13 @@ import java.util.Set;
 /**
  * What a fleet does. The rates are those of the whole cluster, whatever its size.
  *
+ * @param quorum whether the ring has one
  * @param steadySeconds how long the steady load is measured, in virtual time
  * @param partitionSeconds how long the partition lasts, in virtual time
  */
 record Workload(
         Set<Part> parts,
+        boolean quorum,
         int restartsPerMinute,
         int healthChangesPerMinute,
         int mapWritesPerMinute,
@@ -47,13 +49,13 @@ record Workload(
     Workload forPartialView() {
         Set<Part> left = EnumSet.of(Part.TOPIC, Part.RESTART, Part.PARTITION);
         left.retainAll(parts);
-        return new Workload(left, restartsPerMinute, 0, 0, messagesPerMinute, steadySeconds, partitionSeconds);
+        return new Workload(left, false, restartsPerMinute, 0, 0, messagesPerMinute, steadySeconds, partitionSeconds);
     }
 
     String describe() {
         StringBuilder text = new StringBuilder("Members in " + ZONES + " zones");
         if (has(Part.SERVICES)) text.append(", " + SERVICES_PER_MEMBER + " services each");
-        if (has(Part.RING)) text.append(", one ring");
+        if (has(Part.RING)) text.append(quorum ? ", one ring with a quorum" : ", one ring");
         if (has(Part.TOPIC)) text.append(", one topic with " + PUBLISHERS + " publishers");
         if (has(Part.MAP)) text.append(", one map");
         text.append(". Per minute in the whole cluster: restarts ").append(restartsPerMinute);

@@ -1,0 +1,97 @@
+package dev.grapevine.cli.scale;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.cli.Main;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+class ScaleCommandTest {
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+
+    private int run(String options, String... more) {
+        List<String> args = new ArrayList<>(List.of(("sim scale " + options).split(" ")));
+        args.addAll(List.of(more));
+        return Main.run(new PrintWriter(out), new PrintWriter(err), args.toArray(String[]::new));
+    }
+
+    @Test
+    void measuresEveryPhaseWithAFullAndWithAPartialView(@TempDir Path directory) throws IOException {
+        int exitCode = run(
+                "--members 20,24 --partial-view-from 24 --duration 10s --partition 20s --json --out",
+                directory.toString());
+
+        JsonNode report = JsonMapper.shared().readTree(out.toString());
+        assertThat(report.get("problems")).isEmpty();
+        for (JsonNode size : report.get("sizes")) {
+            for (String phase : List.of("start", "restart", "partition")) {
+                assertThat(size.get(phase).get("seconds").asDouble()).as(phase).isBetween(0.25, 60.0);
+                assertThat(size.get(phase).get("falseFailures").asInt()).as(phase).isZero();
+            }
+            assertThat(size.at("/steady/topic/updates").asInt()).isEqualTo(50);
+            assertThat(size.at("/steady/load/crossZoneShare").asDouble()).isBetween(0.05, 0.9);
+            assertThat(size.at("/steady/load/payloadCrossings").asDouble()).isGreaterThanOrEqualTo(2);
+        }
+        JsonNode full = report.at("/sizes/0/steady");
+        assertThat(full.at("/health/maxSeconds").asDouble()).isStrictlyBetween(0.0, 2.0);
+        assertThat(full.at("/heap/byPackage/state").asLong()).isPositive();
+        assertThat(report.at("/sizes/1/partialView").asBoolean()).isTrue();
+        // Twenty members have too few services to outweigh what a node needs in any case.
+        assertThat(exitCode).isEqualTo(1);
+        assertThat(Files.readString(directory.resolve("README.md")))
+                .containsPattern("300 bytes of heap .* at 20 \\| not met")
+                .contains("| members | 20 | 24 (partial view) |");
+    }
+
+    @Test
+    void aTimeoutMissesItsTargetAndIsNoNumber() {
+        Measurement.Recovery quick = new Measurement.Recovery(1.0, Map.of(), 0);
+        Measurement.Recovery never = new Measurement.Recovery(null, Map.of(), 2);
+
+        List<Target> targets = Target.all(List.of(
+                new Measurement(100, false, quick, null, never, null, 1),
+                new Measurement(300, false, quick, null, quick, null, 1)));
+
+        assertThat(targets)
+                .contains(
+                        new Target("a tenth restarts: converged within 60 s", "not within 180 s at 100", false),
+                        new Target("a tenth restarts: no reachable member is declared failed", "2 at 100", false),
+                        new Target("a third is partitioned: converged within 60 s", "–", null));
+    }
+
+    @Test
+    void theHeapIncludesSpareCapacityAndCountsAnObjectOnce() {
+        List<long[]> list = new ArrayList<>(100);
+        list.add(new long[10]);
+        list.add(list.getFirst());
+
+        assertThat(ObjectGraph.bytesByPackage(list)).containsExactly(Map.entry("api", 24L + 416 + 96));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--members 100,5          | --members must be within 20 to 60000, not 5",
+                "--duration 1500ms        | --duration must be whole seconds",
+                "--restarts -1            | --restarts must be within",
+                "--quorum --without ring  | --quorum needs the ring"
+            })
+    void badOptionsAreNamed(String options, String message) {
+        assertThat(run(options)).isEqualTo(2);
+        assertThat(err.toString()).contains(message);
+    }
+}
