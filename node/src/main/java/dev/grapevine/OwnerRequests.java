@@ -47,7 +47,8 @@ final class OwnerRequests {
         Grapevine.Snapshot snapshot = members.get();
         ListedOwners cached = listed.getOrDefault(ring, new ListedOwners(Long.MIN_VALUE, OwnerTable.EMPTY));
         if (cached.version == snapshot.version()) return cached.table;
-        OwnerTable table = RingMembers.of(RingMembers.idOf(ring), snapshot.members()).owners(cached.table);
+        OwnerTable table =
+                RingMembers.of(RingMembers.idOf(ring), snapshot.members()).owners(cached.table);
         if (table.participants().isEmpty()) listed.remove(ring);
         else listed.put(ring, new ListedOwners(snapshot.version(), table));
         return table;

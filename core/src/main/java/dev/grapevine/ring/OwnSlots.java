@@ -54,7 +54,8 @@ final class OwnSlots {
         }
         table = next;
         int self = next.indexOf(name);
-        int[] newRivals = entered.stream().mapToInt(j -> j).filter(j -> j != self).toArray();
+        int[] newRivals =
+                entered.stream().mapToInt(j -> j).filter(j -> j != self).toArray();
         Slots kept = newRivals.length == 0 ? slots : slots.filter(slot -> outranksAll(newRivals, slot));
         slots = anyLeft ? kept.union(gained(hasLeft, self)) : kept;
     }

@@ -30,13 +30,7 @@ public final class RingMembers {
      *
      * @param hash of the process and its weight
      */
-    record Live(
-            String name,
-            Member member,
-            OpenRing ring,
-            Participant participant,
-            long hash,
-            boolean hasValidWeight) {
+    record Live(String name, Member member, OpenRing ring, Participant participant, long hash, boolean hasValidWeight) {
         static Live of(Member member, OpenRing ring) {
             return new Live(
                     member.name(),

@@ -62,7 +62,8 @@ final class Fleet implements AutoCloseable {
         generations[member] = node.member(node.name()).orElseThrow().generation();
         critical.clear(member * Workload.SERVICES_PER_MEMBER, (member + 1) * Workload.SERVICES_PER_MEMBER);
         if (workload.has(Part.SERVICES))
-            for (int i = 0; i < Workload.SERVICES_PER_MEMBER; i++) node.services().register(service(member, i));
+            for (int i = 0; i < Workload.SERVICES_PER_MEMBER; i++)
+                node.services().register(service(member, i));
         if (workload.has(Part.RING)) {
             if (workload.quorum()) ring(member).quorum(size());
             ring(member).onAssigned(keys -> {});

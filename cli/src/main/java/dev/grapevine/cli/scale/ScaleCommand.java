@@ -85,25 +85,43 @@ public final class ScaleCommand implements Callable<Integer> {
     @Option(names = "--quorum", description = "Give the ring a quorum, so that ownership is a lease.")
     private boolean quorum;
 
-    @Option(names = "--restarts", paramLabel = "N", description = "Restarts per minute in the whole cluster (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--restarts",
+            paramLabel = "N",
+            description = "Restarts per minute in the whole cluster (default: ${DEFAULT-VALUE}).")
     private int restarts = 6;
 
-    @Option(names = "--health-changes", paramLabel = "N", description = "Health changes per minute (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--health-changes",
+            paramLabel = "N",
+            description = "Health changes per minute (default: ${DEFAULT-VALUE}).")
     private int healthChanges = 60;
 
-    @Option(names = "--map-writes", paramLabel = "N", description = "Map writes per minute (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--map-writes",
+            paramLabel = "N",
+            description = "Map writes per minute (default: ${DEFAULT-VALUE}).")
     private int mapWrites = 60;
 
-    @Option(names = "--messages", paramLabel = "N", description = "Topic messages per minute (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--messages",
+            paramLabel = "N",
+            description = "Topic messages per minute (default: ${DEFAULT-VALUE}).")
     private int messages = 300;
 
     @Option(names = "--duration", paramLabel = "TIME", description = "Virtual time under steady load (default: 1m).")
     private Duration duration = Duration.ofMinutes(1);
 
-    @Option(names = "--partition", paramLabel = "TIME", description = "Virtual time that the partition lasts (default: 10m).")
+    @Option(
+            names = "--partition",
+            paramLabel = "TIME",
+            description = "Virtual time that the partition lasts (default: 10m).")
     private Duration partition = Duration.ofMinutes(10);
 
-    @Option(names = "--out", paramLabel = "DIR", description = "Write the tables (README.md), plots (PNG) and results.json there, after each size.")
+    @Option(
+            names = "--out",
+            paramLabel = "DIR",
+            description = "Write the tables (README.md), plots (PNG) and results.json there, after each size.")
     private @Nullable Path out;
 
     @Mixin
@@ -149,7 +167,8 @@ public final class ScaleCommand implements Callable<Integer> {
         output.checkRange("--messages", messages, 0, MAX_RATE);
         Set<Part> parts = EnumSet.allOf(Part.class);
         without.forEach(parts::remove);
-        if (quorum && !parts.contains(Part.RING)) throw output.usageError("--quorum needs the ring, which --without omits");
+        if (quorum && !parts.contains(Part.RING))
+            throw output.usageError("--quorum needs the ring, which --without omits");
         return new Workload(
                 parts,
                 quorum,
@@ -178,7 +197,8 @@ public final class ScaleCommand implements Callable<Integer> {
             });
         } catch (RuntimeException | AssertionError | OutOfMemoryError e) {
             String problem = isOutOfMemory(e)
-                    ? label + " need more than " + Numbers.format(Runtime.getRuntime().maxMemory() >> 20)
+                    ? label + " need more than "
+                            + Numbers.format(Runtime.getRuntime().maxMemory() >> 20)
                             + " MiB of heap: set GRAPEVINE_OPTS=-Xmx..., or choose fewer --members."
                     : "The simulation of " + label + " failed: " + e;
             problems.add(problem);
@@ -189,7 +209,8 @@ public final class ScaleCommand implements Callable<Integer> {
     private void simulate(int size, Workload workload, Consumer<String> progress) {
         System.gc(); // or checkHeap would see the previous size
         boolean hasPartialView = size >= partialViewFrom;
-        try (Fleet fleet = new Fleet(size, hasPartialView, hasPartialView ? workload.forPartialView() : workload, output.seed(1))) {
+        try (Fleet fleet = new Fleet(
+                size, hasPartialView, hasPartialView ? workload.forPartialView() : workload, output.seed(1))) {
             new FleetRun(fleet, progress).run(measurement -> results.put(size, measurement));
         }
     }
@@ -215,7 +236,8 @@ public final class ScaleCommand implements Callable<Integer> {
     }
 
     private ScaleReport report(Workload workload) {
-        List<String> arguments = Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
+        List<String> arguments =
+                Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
         List<Measurement> sizes = List.copyOf(results.values());
         return new ScaleReport(
                 "grapevine " + String.join(" ", arguments),

@@ -61,9 +61,11 @@ record Workload(
         text.append(". Per minute in the whole cluster: restarts ").append(restartsPerMinute);
         if (has(Part.SERVICES)) text.append(", health changes ").append(healthChangesPerMinute);
         if (has(Part.MAP)) text.append(", map writes ").append(mapWritesPerMinute);
-        if (has(Part.TOPIC)) text.append(", messages of " + MESSAGE_BYTES + " bytes ").append(messagesPerMinute);
+        if (has(Part.TOPIC))
+            text.append(", messages of " + MESSAGE_BYTES + " bytes ").append(messagesPerMinute);
         text.append(". Load is averaged over ").append(steadySeconds).append(" s");
-        if (has(Part.PARTITION)) text.append("; the partition lasts ").append(partitionSeconds).append(" s");
+        if (has(Part.PARTITION))
+            text.append("; the partition lasts ").append(partitionSeconds).append(" s");
         return text.append('.').toString();
     }
 }

@@ -39,7 +39,9 @@ class ScaleCommandTest {
         for (JsonNode size : report.get("sizes")) {
             for (String phase : List.of("start", "restart", "partition")) {
                 assertThat(size.get(phase).get("seconds").asDouble()).as(phase).isBetween(0.25, 60.0);
-                assertThat(size.get(phase).get("falseFailures").asInt()).as(phase).isZero();
+                assertThat(size.get(phase).get("falseFailures").asInt())
+                        .as(phase)
+                        .isZero();
             }
             assertThat(size.at("/steady/topic/updates").asInt()).isEqualTo(50);
             assertThat(size.at("/steady/load/crossZoneShare").asDouble()).isBetween(0.05, 0.9);
