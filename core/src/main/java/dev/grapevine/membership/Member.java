@@ -110,6 +110,11 @@ public record Member(
         return status == Status.ALIVE || status == Status.SUSPECT;
     }
 
+    /** Returns the member's failure domain, such as an availability zone: its tag {@code zone}, or "" if it has none. */
+    public String zone() {
+        return tags.zone();
+    }
+
     /** Returns {@link #address}, followed by the {@link #alternateAddress} if there is one. */
     public List<Address> addresses() {
         return alternateAddress == null ? List.of(address) : List.of(address, alternateAddress);

@@ -66,7 +66,7 @@ public sealed interface MembershipEvent extends Event {
         }
     }
 
-    /** This node has a new generation or address. Protocols must use it in everything they send from now on. */
+    /** This node has a new generation, address or zone. Protocols must use it in everything they send from now on. */
     record SelfChanged(Member self, Member before) implements MembershipEvent {}
 
     /**

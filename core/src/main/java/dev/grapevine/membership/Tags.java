@@ -50,6 +50,10 @@ public final class Tags {
         return Collections.unmodifiableSortedMap(byKey);
     }
 
+    String zone() {
+        return byKey.getOrDefault("zone", "");
+    }
+
     /** Returns the encoded size, at most {@link #MAX_BYTES}. */
     public int sizeBytes() {
         return sizeBytes;

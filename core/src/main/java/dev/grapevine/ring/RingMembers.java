@@ -21,7 +21,7 @@ public final class RingMembers {
     static final RingMembers NONE = new RingMembers(List.of(), List.of());
 
     private static final String WEIGHT_TAG = "weight";
-    private static final String ZONE_TAG = "zone";
+
     private static final Pattern WEIGHT_PATTERN = Pattern.compile("[0-9]{1,9}");
     private static final int MAX_LISTED_NAMES = 10;
 
@@ -190,7 +190,7 @@ public final class RingMembers {
     }
 
     static String zone(@Nullable Member member) {
-        return member == null ? "" : member.tags().asMap().getOrDefault(ZONE_TAG, "");
+        return member == null ? "" : member.zone();
     }
 
     /** Returns the weight that a member's tags ask for; an invalid one counts as 1. */

@@ -77,6 +77,7 @@ public final class NodeMachine implements Machine {
     private final ProtocolDispatcher protocols;
     private final DiagnosisServer diagnoses;
     private final UnaryOperator<Member> interner;
+    private final TagsInterner tags = new TagsInterner();
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
     private final Context context = new Context();
     private final WallClock clock = new WallClock();
@@ -272,8 +273,9 @@ public final class NodeMachine implements Machine {
                 throw new IllegalArgumentException("cannot force " + name + " to leave: it has not failed");
         }
         if (command instanceof MemberCommand.Leave) leaveCommandId = id;
+        Member before = membership.self();
         toMembership(new Membership.Input.CommandReceived(command));
-        if (command instanceof MemberCommand.SetTags) protocols.onTagsChanged(context);
+        if (command instanceof MemberCommand.SetTags) protocols.onTagsChanged(before, context);
         switch (command) {
             case MemberCommand.Join join -> {
                 protocols.onSeedsAdded(context);
@@ -335,7 +337,7 @@ public final class NodeMachine implements Machine {
 
         private Member onMemberDecoded(Member member) {
             transport.onMemberSeen(member);
-            return interner.apply(member);
+            return interner.apply(tags.intern(member));
         }
 
         @Override

@@ -171,6 +171,8 @@ final class ProtocolDispatcher {
     private final Runner<SyncMessage, SyncCommand> sync;
     private final Runner<StalenessMessage, StalenessTracker.DigestCompared> staleness;
     private final @Nullable Runner<?, ?>[] byNumber = new Runner<?, ?>[NUMBER_LIMIT - FIRST_NUMBER];
+    private long lastJoinNanos = Long.MIN_VALUE;
+    private int liveAtLastJoin;
     private final RandomGenerator samplingRandom;
     private long nowNanos; // of the latest input
     private boolean stale = true; // whether digest and deadline may have changed
@@ -365,13 +367,19 @@ final class ProtocolDispatcher {
     void onMembershipEvent(MembershipEvent event, NodeContext node) {
         // Joins are by far the most frequent change, and only these protocols need them immediately.
         boolean isJoin = event instanceof MembershipEvent.MemberChanged change && change.before() == null;
+        // Of the many joins in one message, the first tells the sync and the staleness tracker all they need.
+        boolean isFirst = !isJoin || node.nowNanos() != lastJoinNanos || node.liveMembers() != liveAtLastJoin;
+        if (isJoin) {
+            lastJoinNanos = node.nowNanos();
+            liveAtLastJoin = node.liveMembers();
+        }
         for (Runner<?, ?> runner : runners)
             if (!isJoin
                     || runner == topics
                     || runner == state
-                    || runner == sync
                     || runner == rings
-                    || runner == staleness) runner.dispatch(new Input.MembershipChanged<>(event), node);
+                    || isFirst && (runner == sync || runner == staleness))
+                runner.dispatch(new Input.MembershipChanged<>(event), node);
     }
 
     void onSeedsAdded(NodeContext node) {
@@ -381,7 +389,9 @@ final class ProtocolDispatcher {
     }
 
     /** Notes that this node's tags have changed. */
-    void onTagsChanged(NodeContext node) {
+    void onTagsChanged(Member before, NodeContext node) {
+        if (!before.zone().equals(node.self().zone()))
+            topics.dispatch(new Input.MembershipChanged<>(new MembershipEvent.SelfChanged(node.self(), before)), node);
         get(RingProtocol.class).onSelfChanged();
         tick(rings, node);
     }

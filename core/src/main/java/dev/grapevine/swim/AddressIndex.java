@@ -33,6 +33,7 @@ final class AddressIndex {
         this.table = table;
     }
 
+    /** Indexes a row that is new or has new addresses. Its old entries stay until the next rebuild; lookups skip them. */
     void onAdded(int row) {
         if (2 * (entries + 2) > slots.length) slots = STALE;
         else link(row);
@@ -40,7 +41,6 @@ final class AddressIndex {
 
     /** Handles a member that was removed, or whose addresses have changed. */
     void onGone(Member member) {
-        slots = STALE;
         formerNameTags.putLast(member.address(), member.nameTag());
         if (formerNameTags.size() > MAX_FORMER) formerNameTags.pollFirstEntry();
     }
@@ -52,6 +52,7 @@ final class AddressIndex {
         Member best = null;
         int mask = slots.length - 1;
         for (int i = slot(address); slots[i] != 0; i = i + 1 & mask) {
+            if (slots[i] > table.size()) continue;
             Member member = table.member(slots[i] - 1);
             if (member.hasAddress(address) && (best == null || LIKELIER_OWNER.compare(member, best) > 0)) best = member;
         }
@@ -67,7 +68,7 @@ final class AddressIndex {
     private void rebuild() {
         int addresses = table.size();
         for (int row = 0; row < table.size(); row++) if (table.member(row).alternateAddress() != null) addresses++;
-        slots = new int[4 * Integer.highestOneBit(addresses + 2)];
+        slots = new int[4 * Integer.highestOneBit(addresses + addresses / 8 + 2)];
         entries = 0;
         for (int row = 0; row < table.size(); row++) link(row);
     }

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberList {
     private static final int MAX_FAILED = 10_000; // beyond this, the longest-failed member is reaped
     private static final int MAX_TOMBSTONES = 1_000; // tombstones kept after a member was reaped
+    private static final int MAX_HISTORIES = 64; // of members that are alive; the others keep theirs
     private static final int PHI_OBSERVERS = 3; // nodes that probe each member, with phi accrual
     private static final long MAX_RECONNECT_NANOS = 30_000_000_000L;
 
@@ -29,6 +31,7 @@ final class MemberList {
     private final MembershipContext context;
     private final ProbeOrder order;
     private final LinkedHashMap<String, Member> tombstones = new LinkedHashMap<>();
+    private final LinkedHashSet<MemberState> aliveWithHistory = new LinkedHashSet<>(); // least recently changed first
     private long version;
 
     MemberList(MembershipContext context, SeedList seeds) {
@@ -218,6 +221,10 @@ final class MemberList {
     /** Publishes a change and adds its evidence to the member's history. */
     void publishChange(Kind kind, MemberState state, @Nullable Member before, Evidence evidence) {
         state.addEvidence(evidence);
+        if (state.member.status() == Status.ALIVE) aliveWithHistory.addLast(state);
+        else aliveWithHistory.remove(state);
+        // Otherwise one partition would multiply the heap per member for good.
+        if (aliveWithHistory.size() > MAX_HISTORIES) aliveWithHistory.removeFirst().history = null;
         context.publish(new MemberChanged(kind, state.member, before, evidence));
     }
 

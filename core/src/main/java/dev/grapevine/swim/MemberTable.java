@@ -33,7 +33,9 @@ final class MemberTable {
     private int[] index = new int[32]; // row + 1 by hash slot; 0 is empty
     private int live;
     private int failed;
+    private int suspects;
     private int digest;
+    private final int[] bucketDigests = new int[1 << TableDigest.MAX_BITS];
 
     int size() {
         return size;
@@ -87,6 +89,11 @@ final class MemberTable {
         return digest;
     }
 
+    /** Returns the part of the {@link #digest} for one of the finest buckets of {@link TableDigest}. */
+    int digest(int bucket) {
+        return bucketDigests[bucket];
+    }
+
     /** Returns the row of that member, -1 if the name is unknown. */
     int row(String name) {
         long hash = Member.hash(name);
@@ -111,6 +118,7 @@ final class MemberTable {
 
     /** Returns the states of all members with this status. */
     List<MemberState> states(Status status) {
+        if (status == Status.SUSPECT && suspects == 0) return List.of();
         List<MemberState> found = new ArrayList<>();
         for (int row = 0; row < size; row++) if (members[row].status() == status) found.add(state(row));
         return found;
@@ -141,10 +149,11 @@ final class MemberTable {
     /** Replaces a member; the name must stay the same. */
     void update(MemberState state, Member member) {
         updateTotals(state.row, -1);
-        if (!member.address().equals(state.member.address())
-                || !Objects.equals(member.alternateAddress(), state.member.alternateAddress()))
-            addresses.onGone(state.member);
+        boolean hasMoved = !member.address().equals(state.member.address())
+                || !Objects.equals(member.alternateAddress(), state.member.alternateAddress());
+        if (hasMoved) addresses.onGone(state.member);
         members[state.row] = member;
+        if (hasMoved) addresses.onAdded(state.row);
         state.member = member;
         updateTotals(state.row, 1);
     }
@@ -166,6 +175,7 @@ final class MemberTable {
             MemberState moved = states[last];
             states[row] = moved;
             if (moved != null) moved.row = row;
+            addresses.onAdded(row);
         }
         states[last] = null;
     }
@@ -246,8 +256,10 @@ final class MemberTable {
         Member member = members[row];
         if (member.isLive()) live += delta;
         if (member.status() == Status.FAILED) failed += delta;
+        if (member.status() == Status.SUSPECT) suspects += delta;
         if (delta > 0) versions[row] = member.status() == Status.LEFT ? 0 : member.versionHash(hashes[row]);
         digest ^= versions[row];
+        bucketDigests[TableDigest.bucket(hashes[row], TableDigest.MAX_BITS)] ^= versions[row];
     }
 
     // Uses the high bits of the hash, as buckets do, so that the members of a bucket are adjacent.

@@ -276,7 +276,7 @@ public final class Membership {
 
     /** Returns the retransmit limit of an update at the current cluster size. */
     public int retransmitLimit() {
-        return context.settings.retransmitLimit(context.table.live(), context.queue.size());
+        return context.retransmitLimit();
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Message.Update;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
@@ -21,6 +22,8 @@ final class MembershipContext {
     private static final int MAX_PACKETS_PER_ROUND = 12;
     private static final int UPDATES_PER_PACKET = 25;
     private static final int SHORT_QUEUE_SIZE = 4;
+    private static final int BURST_ROUNDS = 16;
+    private static final int CANDIDATES_PER_TARGET = 4;
 
     final MembershipSettings settings;
     final RandomGenerator random;
@@ -42,6 +45,8 @@ final class MembershipContext {
     /** The wall clock at monotonic time 0. */
     long startMillis;
 
+    private int recentUpdates; // how many were queued, halved every BURST_ROUNDS gossip intervals
+    private long burstPeriod;
     private long lastGossipNanos; // when the latest gossip round began
     private long previousGossipNanos; // when the previous round began
     private Provenance provenance = new Provenance(0, null, 0);
@@ -117,6 +122,9 @@ final class MembershipContext {
      * may start a second round in that time, so that a failure declaration need not wait behind the preceding suspicion.
      */
     void enqueue(Update update) {
+        long period = nowNanos / (BURST_ROUNDS * settings.gossipIntervalNanos());
+        recentUpdates = (recentUpdates >> Math.clamp(period - burstPeriod, 0, Integer.SIZE - 1)) + 1;
+        burstPeriod = period;
         queue.add(update);
         changedNanos = nowNanos;
         long lastNanos = queue.size() <= SHORT_QUEUE_SIZE ? previousGossipNanos : lastGossipNanos;
@@ -139,12 +147,27 @@ final class MembershipContext {
         if (queue.isEmpty()) return;
         previousGossipNanos = lastGossipNanos;
         lastGossipNanos = nowNanos;
+
         // A burst of updates (a mass join, a healed partition) may need several packets per round.
         int packets =
                 Math.min(health.isOverloaded() ? 1 : MAX_PACKETS_PER_ROUND, 1 + queue.size() / UPDATES_PER_PACKET);
-        for (Member target : table.sample(settings.gossipFanout(), self, null, random))
-            effects.add(new Effect.Gossip(target.address(), packets));
+        for (Member target : gossipTargets()) effects.add(new Effect.Gossip(target.address(), packets));
         timers.set(new Timer.GossipDue(), nowNanos + health.backOff(settings.gossipIntervalNanos()));
+    }
+
+    /** In a burst, each update is sent only a few times, so those must not go to the suspects of a partition. */
+    private List<Member> gossipTargets() {
+        int fanout = settings.gossipFanout();
+        if (retransmitLimit() == settings.retransmitLimit(table.live()))
+            return table.sample(fanout, self, null, random);
+        List<Member> candidates = table.sample(CANDIDATES_PER_TARGET * fanout, self, null, random);
+        candidates.sort(Comparator.comparing(Member::status));
+        return candidates.subList(0, Math.min(fanout, candidates.size()));
+    }
+
+    /** Returns how often an update is sent. A queue that drains as fast as it fills may hold a burst too. */
+    int retransmitLimit() {
+        return settings.retransmitLimit(table.live(), Math.max(queue.size(), recentUpdates));
     }
 
     /** Returns {@code nanos} with ±50 % jitter, so that nodes do not synchronize. */

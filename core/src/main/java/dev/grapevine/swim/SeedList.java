@@ -249,10 +249,7 @@ final class SeedList {
     }
 
     private boolean isLive(Address address) {
-        for (int i = 0; i < context.table.size(); i++) {
-            Member member = context.table.member(i);
-            if (member.isLive() && member.hasAddress(address)) return true;
-        }
-        return false;
+        Member member = context.table.addresses.memberAt(address);
+        return member != null && member.isLive();
     }
 }

@@ -12,7 +12,6 @@ import dev.grapevine.swim.Message.Update;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +32,9 @@ final class SuspicionTracker {
     private static final int FLAKY_MIN_MEMBERS = 8; // in smaller clusters reporters are not independent
     private static final int SKIPPED_CHECK_INTERVALS = 4;
     private static final int MAX_RECENT = 1 << 16;
+    private static final int MASS_FAILURE_SUSPECTS = 32; // within the self-preservation window
+    private static final int FINAL_CHECKERS = 2; // in the whole cluster, at first
+    private static final int FINAL_CHECKERS_IN_OUTAGE = 32;
     private static final int BUSY_GRACE_INTERVALS = 5; // minimum time for an overloaded process to refute
 
     /** Probes the suspects. */
@@ -41,6 +43,7 @@ final class SuspicionTracker {
     private final MembershipContext context;
     private final MemberList memberList;
     private final ArrayDeque<SuspicionStart> recentSuspicions = new ArrayDeque<>(); // oldest first
+    private final ArrayDeque<Long> windowStartsNanos = new ArrayDeque<>(); // those in the self-preservation window
     private long lastReconnectNanos = Long.MIN_VALUE / 2;
 
     SuspicionTracker(MembershipContext context, MemberList memberList) {
@@ -113,8 +116,10 @@ final class SuspicionTracker {
         if (running != null && member.incarnation() == incarnation) {
             if (!running.confirm(reporter, context.settings.confirmations())) return;
             scheduleTimeout(state, running);
-            context.disseminate(
-                    new Update.Suspect(member.name(), member.generation(), incarnation, reporter, hops).forwarded());
+            // In a mass failure, confirmations would be most of the gossip. The reporter gets them directly.
+            if (countRecent() < MASS_FAILURE_SUSPECTS)
+                context.disseminate(new Update.Suspect(member.name(), member.generation(), incarnation, reporter, hops)
+                        .forwarded());
         } else if (member.isOlderThan(member.generation(), incarnation, Status.SUSPECT))
             startSuspicion(state, incarnation, reporter, List.of(), from.address(), hops);
     }
@@ -129,13 +134,18 @@ final class SuspicionTracker {
                         > 10 * context.settings.probeIntervalNanos();
     }
 
-    private void recordStart(MemberState suspect, String reporter) {
+    private void expireStarts() {
         long from = context.nowNanos - FLAKY_WINDOW_INTERVALS * context.settings.probeIntervalNanos();
         while (!recentSuspicions.isEmpty()
                 && (recentSuspicions.getFirst().atNanos() < from || recentSuspicions.size() >= MAX_RECENT))
             recentSuspicions.removeFirst();
+    }
+
+    private void recordStart(MemberState suspect, String reporter) {
+        expireStarts();
         boolean reliable = reporter.equals(context.selfName()) ? context.health.isHealthy() : isReliable(reporter);
         recentSuspicions.addLast(new SuspicionStart(context.nowNanos, suspect, reporter, reliable));
+        if (countRecent() < MAX_RECENT) windowStartsNanos.addLast(context.nowNanos);
     }
 
     /**
@@ -244,9 +254,9 @@ final class SuspicionTracker {
      */
     private boolean takesFinalCheck(Suspicion suspicion) {
         int live = context.table.live();
-        if (!suspicion.observations.isEmpty() || suspicion.isPartOfOutage || live <= LocalHealth.SMALL_CLUSTER)
-            return true;
-        return context.random.nextInt(live) < 2L << 2 * suspicion.skippedChecks;
+        long checkers = suspicion.isPartOfOutage ? FINAL_CHECKERS_IN_OUTAGE : FINAL_CHECKERS;
+        if (!suspicion.observations.isEmpty() || live <= Math.max(checkers, LocalHealth.SMALL_CLUSTER)) return true;
+        return context.random.nextInt(live) < checkers << 2 * suspicion.skippedChecks;
     }
 
     /** Checks a deferred suspicion again after about one probe interval, or later if this node is overloaded. */
@@ -408,15 +418,15 @@ final class SuspicionTracker {
 
     /** Returns the number of suspicions that began within the self-preservation window. */
     private int countRecent() {
-        int startedCount = 0;
-        for (Iterator<SuspicionStart> latest = recentSuspicions.descendingIterator(); latest.hasNext(); startedCount++)
-            if (latest.next().atNanos() <= context.nowNanos - context.settings.selfPreservationWindowNanos()) break;
-        return startedCount;
+        long from = context.nowNanos - context.settings.selfPreservationWindowNanos();
+        while (!windowStartsNanos.isEmpty() && windowStartsNanos.getFirst() <= from) windowStartsNanos.removeFirst();
+        return windowStartsNanos.size();
     }
 
     /** Ends self-preservation after a window without a new suspicion. Each deferred suspect then gets a final probe. */
     void checkSelfPreservation() {
-        if (!context.health.isSelfPreserving() || countRecent() > 0) return;
+        expireStarts();
+        if (countRecent() > 0 || !context.health.isSelfPreserving()) return;
         int deferred = 0;
         for (MemberState state : context.table.states(Status.SUSPECT)) {
             if (state.suspicion == null) continue;

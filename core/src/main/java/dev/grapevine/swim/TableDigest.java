@@ -33,9 +33,7 @@ public final class TableDigest {
     /** Returns one hash per bucket; 0 for an empty one. */
     static int[] buckets(MemberTable table, int bits) {
         int[] hashes = new int[1 << bits];
-        for (int i = 0; i < table.size(); i++) {
-            hashes[bucket(table.hash(i), bits)] ^= table.versionHash(i); // 0 for members that left
-        }
+        for (int i = 0; i < 1 << MAX_BITS; i++) hashes[i >> (MAX_BITS - bits)] ^= table.digest(i);
         return hashes;
     }
 }

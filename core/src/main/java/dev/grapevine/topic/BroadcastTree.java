@@ -8,6 +8,7 @@ import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Available;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Maintains one broadcast tree per publisher: forwards batches along it, and grafts and prunes links. */
@@ -17,6 +18,9 @@ final class BroadcastTree {
     private static final int STALL_THRESHOLD =
             16; // missing batches at the end of a burst; more than fit in one lost packet
     private static final int OPTIMIZE_HOPS = 2; // a link that saves this many hops is grafted
+    // What a backup link between zones adds to the hop count, per level. It is more than the depth of a tree, so the
+    // usual optimization moves the tree off such a link as soon as another one delivers.
+    private static final int BACKUP_HOPS = 24;
 
     private final TopicContext context;
     private final LargeMessages largeMessages;
@@ -26,9 +30,7 @@ final class BroadcastTree {
     private final Acks acks;
     private final FlowControl flow;
     private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
-    private List<Member> live = List.of(); // live members of the snapshot
-    private List<String> names = List.of(); // their names
-    private int[][] links = {}; // their ring links, by index
+    private PrecomputedTrees trees = new PrecomputedTrees(List.of()); // of that snapshot
 
     BroadcastTree(
             TopicContext context,
@@ -100,7 +102,7 @@ final class BroadcastTree {
             return null;
         }
         GapRepair.Missing missing = gapRepair.onReceived(key, number);
-        int hops = Math.min(payload.hops(), TopicMessage.MAX_HOPS - 1) + 1;
+        int hops = Math.min(hopsVia(from, key, payload.hops()), TopicMessage.MAX_HOPS - 1) + 1;
         if (!requested) {
             log.pushedNanos = context.nowNanos;
             // Small batches are late because of queueing, and waiting longer for them would only add latency.
@@ -138,6 +140,11 @@ final class BroadcastTree {
         return log;
     }
 
+    /** Returns a peer's hop count as it counts for this node. */
+    private int hopsVia(Address peer, long publisher, int hops) {
+        return hops + BACKUP_HOPS * context.topology.backupLevel(peer, publisher);
+    }
+
     /** Creates the log for a publisher's first batch. */
     private PublisherLog open(PublisherId publisher, long number, long publishedNanos, Address from) {
         PublisherLog log = store.open(publisher, publishedNanos);
@@ -162,18 +169,12 @@ final class BroadcastTree {
         MemberSnapshot current = context.node().freshSnapshot();
         if (current != snapshot) {
             snapshot = current;
-            live = current.members().stream().filter(Member::isLive).toList();
-            names = live.stream().map(Member::name).toList();
-            links = RingNeighbors.allLinks(names);
+            trees = new PrecomputedTrees(current.members());
         }
-        int origin = names.indexOf(log.publisher.origin());
-        int self = names.indexOf(context.self);
-        if (origin < 0 || self < 0) return;
+        if (!trees.contains(log.publisher.origin()) || !trees.contains(context.self)) return;
         for (Address peer : context.neighbors) log.link(peer).unannounced = false;
-        for (int child : RingNeighbors.children(links, origin, self)) {
-            Address peer = live.get(child).address();
-            if (context.neighbors.contains(peer)) log.link(peer).child = true;
-        }
+        for (Member child : trees.children(log.publisher, context.self))
+            if (context.neighbors.contains(child.address())) log.link(child.address()).child = true;
     }
 
     private boolean canPrecomputeTree() {
@@ -306,6 +307,17 @@ final class BroadcastTree {
         }
         if (urgency == Urgency.ACK_NEEDED) acks.ackNow(log, from, available.number());
         else if (batch != null && !log.local && context.neighbors.contains(from)) optimize(log, from, available, batch);
+        if (batch != null
+                && urgency == Urgency.LAZY
+                && available.hops() - hopsVia(from, log.key, batch.hops) >= BACKUP_HOPS / 2)
+            offerShorterPath(log, from);
+    }
+
+    /** Announces the newest batch to a neighbor behind a backup link. Otherwise only one end of a link announces. */
+    private void offerShorterPath(PublisherLog log, Address peer) {
+        Map.Entry<Long, PublisherLog.Retained> newest = log.retained.lastEntry();
+        if (newest != null && context.neighbors.contains(peer) && !log.pushesTo(peer))
+            announceNow(peer, log, newest.getKey(), newest.getValue());
     }
 
     private void onAnnouncedMissing(@Nullable PublisherLog log, Address from, Urgency urgency, BatchId id, int hops) {
@@ -319,7 +331,8 @@ final class BroadcastTree {
             gapRepair.addMissing(id, from, context.settings.ackTimeoutNanos());
             return;
         }
-        if (!hasParent && context.neighbors.contains(from) && gapRepair.requestWithGraft(id, from)) return;
+        boolean mayGraft = context.neighbors.contains(from) && context.topology.backupLevel(from, id.publisher()) == 0;
+        if (!hasParent && mayGraft && gapRepair.requestWithGraft(id, from)) return;
         // A whole subtree misses a batch that was lost above it. The node closest to the publisher should request it
         // first.
         long delay = context.settings.graftTimeoutNanos() + Math.min(hops, 32) * context.settings.ackDelayNanos();
@@ -330,11 +343,11 @@ final class BroadcastTree {
     /** Grafts a link whose announcement took a shorter path than the payload, replacing the parent. */
     private void optimize(PublisherLog log, Address from, Available available, PublisherLog.Retained batch) {
         PublisherLog.Link link = log.link(from);
-        link.hops = available.hops();
+        link.hops = hopsVia(from, log.key, available.hops());
         Address parent = log.parent;
         if (parent == null || from.equals(parent) || !batch.pushed || !batch.from.equals(parent)) return;
         if (link.child || !context.neighbors.contains(parent)) return;
-        if (available.number() != log.highest || batch.hops - (available.hops() + 1) < OPTIMIZE_HOPS) return;
+        if (available.number() != log.highest || batch.hops - (link.hops + 1) < OPTIMIZE_HOPS) return;
         setParent(log, from);
         context.send(from, new TopicMessage.Want(log.key, log.highest + 1, log.highest + 1, true));
     }

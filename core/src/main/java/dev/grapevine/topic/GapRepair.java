@@ -11,6 +11,8 @@ import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,7 @@ final class GapRepair {
         final long sinceNanos;
         long graceUntilNanos; // no request before then while the parent is still pushing
         int attempts;
+        int backupLevel = Integer.MAX_VALUE; // the lowest of the announcers
         long requestedNanos = Long.MIN_VALUE;
         boolean graft; // whether the last request was also a graft
 
@@ -85,12 +88,17 @@ final class GapRepair {
     @Nullable
     Missing addMissing(BatchId id, Address from, long delayNanos) {
         Missing entry = missing.get(id);
+        // A backup link waits until the one before it has had the time to repair the tree within the zone.
+        int level = context.topology.backupLevel(from, id.publisher());
+        long dueNanos = context.nowNanos
+                + context.adaptiveTimeout(delayNanos + level * 2 * context.settings.graftTimeoutNanos());
         if (entry == null) {
             if (missing.size() >= MAX_MISSING) return null;
             entry = new Missing(context.nowNanos);
             missing.put(id, entry);
-            context.timers.set(id, context.nowNanos + context.adaptiveTimeout(delayNanos));
-        }
+            context.timers.set(id, dueNanos);
+        } else if (entry.attempts == 0 && level < entry.backupLevel) context.setNoLater(id, dueNanos);
+        entry.backupLevel = Math.min(entry.backupLevel, level);
         if (entry.announcers.size() < MAX_ANNOUNCERS && !entry.announcers.contains(from)) entry.announcers.add(from);
         return entry;
     }
@@ -159,7 +167,7 @@ final class GapRepair {
             context.timers.set(id, waitUntilNanos);
             return;
         }
-        Address next = choosePeer(entry, log == null ? null : log.parent);
+        Address next = choosePeer(id, entry, log == null ? null : log.parent);
         entry.announcers.remove(next);
         entry.announcers.add(next); // to the end of the queue
         // A few losses probably happened further up the tree. Grafting elsewhere would leave two eager links.
@@ -184,13 +192,13 @@ final class GapRepair {
     }
 
     // Chooses the peer to ask: the parent, otherwise the nearest announcer. Retries go round robin.
-    private Address choosePeer(Missing entry, @Nullable Address parent) {
-        Address nearest = entry.announcers.getFirst();
-        if (entry.attempts > 0) return nearest;
+    private Address choosePeer(BatchId id, Missing entry, @Nullable Address parent) {
+        if (entry.attempts > 0) return entry.announcers.getFirst();
         if (parent != null && entry.announcers.contains(parent)) return parent;
-        for (Address announcer : entry.announcers)
-            if (context.rttNanos(announcer) < context.rttNanos(nearest)) nearest = announcer;
-        return nearest;
+        return Collections.min(
+                entry.announcers,
+                Comparator.<Address>comparingInt(peer -> context.topology.backupLevel(peer, id.publisher()))
+                        .thenComparingLong(context::rttNanos));
     }
 
     /**

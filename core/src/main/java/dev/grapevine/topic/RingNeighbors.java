@@ -3,9 +3,7 @@ package dev.grapevine.topic;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Hash;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -114,24 +112,5 @@ public final class RingNeighbors {
             }
         }
         return links;
-    }
-
-    /** Returns the children of {@code self} in the tree of shortest paths from {@code origin}; equal links give equal trees. */
-    static List<Integer> children(int[][] links, int origin, int self) {
-        List<Integer> children = new ArrayList<>();
-        int[] queue = new int[links.length];
-        BitSet reached = new BitSet();
-        queue[0] = origin;
-        reached.set(origin);
-        for (int head = 0, tail = 1; head < tail; head++) {
-            for (int next : links[queue[head]]) {
-                if (reached.get(next)) continue;
-                reached.set(next);
-                queue[tail++] = next;
-                if (queue[head] == self) children.add(next);
-            }
-            if (queue[head] == self) break;
-        }
-        return children;
     }
 }

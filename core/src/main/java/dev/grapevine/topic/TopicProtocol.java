@@ -104,6 +104,8 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change);
             case Input.MembershipChanged(SelfChanged(Member self, Member before)) -> {
                 if (self.generation() != before.generation()) publishQueue.onNewGeneration(self.generation());
+                if (!self.zone().equals(before.zone()))
+                    context.topology.update(self, before, node, context.neighbors, tree::neighborDown);
             }
             case Input.MembershipChanged(MembershipEvent.Rejoined rejoined) -> outages.onOutage(rejoined.silentNanos());
             case Input.MembershipChanged(MembershipEvent.Paused paused) -> outages.onPause(paused.pauseNanos());
@@ -225,7 +227,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             tree.neighborDown(address);
             context.neighbors.add(address);
         }
-        context.topology.update(member, context.node(), context.neighbors, tree::neighborDown);
+        context.topology.update(member, before, context.node(), context.neighbors, tree::neighborDown);
         if (context.joinedNanos == Long.MAX_VALUE && !context.neighbors.isEmpty())
             context.joinedNanos = context.nowNanos;
         if (!member.isLive() || restarted) {

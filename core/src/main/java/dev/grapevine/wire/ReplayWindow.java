@@ -1,14 +1,16 @@
 package dev.grapevine.wire;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
 /**
  * A sliding anti-replay window (RFC 4303, §3.4.3). For each sender it stores the highest counter and a bitmap of the
  * {@value #WIDTH} before it; older packets count as replays. So does a packet that was overtaken more than ten seconds
- * ago, even on first arrival, because an attacker may have delayed it. Takes about 250 bytes per sender.
+ * ago, even on first arrival, because an attacker may have delayed it. Takes about 100 bytes per sender, and 250 while it is active.
  */
 public final class ReplayWindow {
     /** Maximum reordering distance. A sender uses one counter for all its peers. */
@@ -16,9 +18,10 @@ public final class ReplayWindow {
 
     private static final long CHECKPOINT_NANOS = 5_000_000_000L;
     private static final int WORDS = WIDTH / 64;
+    private static final long[] IDLE = {}; // no bitmap is needed while the floor covers all counters seen
 
     private static final class Sender {
-        final long[] arrived = new long[WORDS]; // bit b is counter b modulo WIDTH
+        long[] arrived = IDLE; // bit b is counter b modulo WIDTH
         int highest;
         int checkpoint; // highest counter at the last checkpoint
         int floor; // highest counter at the checkpoint before that; counters up to this one are rejected
@@ -38,6 +41,7 @@ public final class ReplayWindow {
     }
 
     private final Map<Long, Sender> senders = new LinkedHashMap<>(); // by salt
+    private final List<Sender> active = new ArrayList<>(); // those with a bitmap
     private long checkpointNanos;
 
     /**
@@ -51,9 +55,13 @@ public final class ReplayWindow {
         if (nowNanos - checkpointNanos >= CHECKPOINT_NANOS) checkpoint(nowNanos);
         Sender sender = senders.get(salt);
         if (sender == null) senders.put(salt, sender = new Sender(counter, nowNanos));
-        else if (Integer.compareUnsigned(counter, sender.highest) > 0) sender.advance(counter);
-        else if (Integer.compareUnsigned(sender.highest - counter, WIDTH) >= 0) return false;
         if (Integer.compareUnsigned(counter, sender.floor) <= 0) return false;
+        if (sender.arrived.length == 0) {
+            sender.arrived = new long[WORDS];
+            active.add(sender);
+        }
+        if (Integer.compareUnsigned(counter, sender.highest) > 0) sender.advance(counter);
+        else if (Integer.compareUnsigned(sender.highest - counter, WIDTH) >= 0) return false;
         int word = counter >>> 6 & WORDS - 1;
         long bit = 1L << counter;
         if ((sender.arrived[word] & bit) != 0) return false;
@@ -62,10 +70,12 @@ public final class ReplayWindow {
     }
 
     private void checkpoint(long nowNanos) {
-        for (Sender sender : senders.values()) {
+        for (Sender sender : active) {
             sender.floor = nowNanos - checkpointNanos >= 2 * CHECKPOINT_NANOS ? sender.highest : sender.checkpoint;
             sender.checkpoint = sender.highest;
+            if (sender.floor == sender.highest) sender.arrived = IDLE;
         }
+        active.removeIf(sender -> sender.arrived.length == 0);
         checkpointNanos = nowNanos;
     }
 
@@ -87,5 +97,6 @@ public final class ReplayWindow {
     /** Removes all senders. The caller must ensure that no earlier packet can still be decrypted. */
     public void clear() {
         senders.clear();
+        active.clear();
     }
 }

@@ -1,0 +1,66 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** No running member is declared failed by one that could reach it throughout, and the lists converge in a minute. */
+class MassFailureTest {
+    private static final int SIZE = 120; // a third of it is enough suspects to count as a mass failure
+
+    private final List<MemberChanged> falseFailures = new ArrayList<>();
+
+    private static int indexOf(String name) {
+        return Integer.parseInt(name.substring("node-".length()));
+    }
+
+    private SimulatedCluster start(BiPredicate<Integer, Integer> reaches) {
+        SimulatedCluster cluster = SimulatedCluster.of(SIZE, 1);
+        cluster.awaitJoined();
+        cluster.deploy(node -> node.onMember(change -> {
+            if (change.kind() == Kind.FAILED
+                    && reaches.test(
+                            indexOf(node.name()), indexOf(change.member().name()))) falseFailures.add(change);
+        }));
+        cluster.runFor(Duration.ofSeconds(5));
+        return cluster;
+    }
+
+    private void assertConverges(SimulatedCluster cluster) {
+        cluster.runFor(Duration.ofMinutes(1));
+        assertThat(cluster.node(0).liveMembers()).isEqualTo(SIZE);
+        for (int i = 1; i < SIZE; i++)
+            assertThat(cluster.node(i).members()).isEqualTo(cluster.node(0).members());
+        assertThat(falseFailures).isEmpty();
+    }
+
+    @Test
+    void aTenthRestartsAtOnce() {
+        try (SimulatedCluster cluster = start((observer, member) -> true)) {
+            for (int i = 0; i < SIZE; i += 10) cluster.restart(i);
+            assertConverges(cluster);
+        }
+    }
+
+    // The short partition ends while failure declarations are still being gossiped.
+    @ParameterizedTest
+    @ValueSource(ints = {9, 600})
+    void aThirdIsPartitionedAndReturns(int seconds) {
+        try (SimulatedCluster cluster = start((observer, member) -> (observer % 3 == 0) == (member % 3 == 0))) {
+            Fault partition = cluster.partition(
+                    IntStream.range(0, SIZE / 3).map(i -> 3 * i).toArray());
+            cluster.runFor(Duration.ofSeconds(seconds));
+            partition.heal();
+            assertConverges(cluster);
+        }
+    }
+}
