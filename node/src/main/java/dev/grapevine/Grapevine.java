@@ -338,7 +338,7 @@ public final class Grapevine implements AutoCloseable {
 
     /**
      * Returns the evidence for a member's current status, oldest first: which probes were sent, by whom, and their
-     * outcomes.
+     * outcomes. Of the members that are alive, only the 64 that changed last keep more than when this node learned so.
      *
      * @return empty if the member is unknown
      */

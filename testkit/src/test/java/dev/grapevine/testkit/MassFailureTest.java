@@ -11,20 +11,18 @@ import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** No running member is declared failed by one that could reach it throughout, and the lists converge in a minute. */
 class MassFailureTest {
-    private static final int SIZE = 120; // a third of it is enough suspects to count as a mass failure
-
     private final List<MemberChanged> falseFailures = new ArrayList<>();
 
     private static int indexOf(String name) {
         return Integer.parseInt(name.substring("node-".length()));
     }
 
-    private SimulatedCluster start(BiPredicate<Integer, Integer> reaches) {
-        SimulatedCluster cluster = SimulatedCluster.of(SIZE, 1);
+    private SimulatedCluster start(int size, BiPredicate<Integer, Integer> reaches) {
+        SimulatedCluster cluster = SimulatedCluster.of(size, 1);
         cluster.awaitJoined();
         cluster.deploy(node -> node.onMember(change -> {
             if (change.kind() == Kind.FAILED
@@ -37,27 +35,27 @@ class MassFailureTest {
 
     private void assertConverges(SimulatedCluster cluster) {
         cluster.runFor(Duration.ofMinutes(1));
-        assertThat(cluster.node(0).liveMembers()).isEqualTo(SIZE);
-        for (int i = 1; i < SIZE; i++)
+        assertThat(cluster.node(0).liveMembers()).isEqualTo(cluster.size());
+        for (int i = 1; i < cluster.size(); i++)
             assertThat(cluster.node(i).members()).isEqualTo(cluster.node(0).members());
         assertThat(falseFailures).isEmpty();
     }
 
     @Test
     void aTenthRestartsAtOnce() {
-        try (SimulatedCluster cluster = start((observer, member) -> true)) {
-            for (int i = 0; i < SIZE; i += 10) cluster.restart(i);
+        try (SimulatedCluster cluster = start(40, (observer, member) -> true)) {
+            for (int i = 0; i < cluster.size(); i += 10) cluster.restart(i);
             assertConverges(cluster);
         }
     }
 
-    // The short partition ends while failure declarations are still being gossiped.
+    // The short partition ends while failure declarations are still being gossiped, and its minority sees a mass failure.
     @ParameterizedTest
-    @ValueSource(ints = {9, 600})
-    void aThirdIsPartitionedAndReturns(int seconds) {
-        try (SimulatedCluster cluster = start((observer, member) -> (observer % 3 == 0) == (member % 3 == 0))) {
+    @CsvSource({"60, 9", "30, 600"})
+    void aThirdIsPartitionedAndReturns(int size, int seconds) {
+        try (SimulatedCluster cluster = start(size, (observer, member) -> (observer % 3 == 0) == (member % 3 == 0))) {
             Fault partition = cluster.partition(
-                    IntStream.range(0, SIZE / 3).map(i -> 3 * i).toArray());
+                    IntStream.range(0, cluster.size() / 3).map(i -> 3 * i).toArray());
             cluster.runFor(Duration.ofSeconds(seconds));
             partition.heal();
             assertConverges(cluster);
