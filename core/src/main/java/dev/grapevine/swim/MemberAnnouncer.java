@@ -151,10 +151,7 @@ final class MemberAnnouncer {
         boolean needsTable = announcement.kind == Kind.JOINED && announcement.includes(row);
         // One message, because a joiner needs the whole table before it can forward the announcement.
         List<Member> others = needsTable ? announcement.others() : List.of();
-        int bytes = 0;
-        for (Member member : announcement.members) bytes += MessageCodec.sizeBytes(member);
-        for (Member member : others) bytes += MessageCodec.sizeBytes(member);
-        boolean byStream = bytes > PACKET_BYTES;
+        boolean byStream = packetBytes(announcement.members) + packetBytes(others) > PACKET_BYTES;
         if (byStream) sequence = (sequence + 1) % SEQUENCES;
         int messageSequence = byStream ? FIRST_SEQUENCE + sequence : 0;
         Announce message = new Announce(
@@ -167,6 +164,14 @@ final class MemberAnnouncer {
         pending.put(messageSequence, new Pending(announcement, subtree, context.table.hash(row)));
         context.effects.add(new Membership.Effect.SendByStream(
                 child.address(), messageSequence, message, 2 * context.settings.maxProbeTimeoutNanos()));
+    }
+
+    /** Returns the size of these members, counting no further once they exceed a packet. */
+    private static int packetBytes(List<Member> members) {
+        int bytes = 0;
+        for (int i = 0; i < members.size() && bytes <= PACKET_BYTES; i++)
+            bytes += MessageCodec.sizeBytes(members.get(i));
+        return bytes;
     }
 
     /** Handles the receiver's ack. */

@@ -39,7 +39,8 @@ final class Paths {
     private static final int MAX_LIVE_CHECK_DOUBLINGS = 2;
     private static final int MAX_FAILED_CHECK_DOUBLINGS = 7;
     private static final long SEARCH_INTERVAL_NANOS = 600_000_000_000L; // RFC 8899, PMTU_RAISE_TIMER
-    private static final long SWEEP_INTERVAL_NANOS = 60_000_000_000L;
+    private static final long SWEEP_INTERVAL_NANOS = 10_000_000_000L;
+    private static final long IDLE_NANOS = 60_000_000_000L;
 
     private record Timer(Path path, boolean isRetest) {}
 
@@ -432,11 +433,19 @@ final class Paths {
         if (context.nowNanos >= sweepNanos) sweep();
     }
 
+    /** Gossip opens a path to each random peer, and most of those have learned nothing that is worth keeping. */
+    private long retentionNanos(Path path) {
+        if (path.failedSearches > 0) return SEARCH_INTERVAL_NANOS;
+        boolean hasLearned = path.packetBytes > context.basePacketBytes() || path.failedChecks > 0;
+        return hasLearned ? IDLE_NANOS : SWEEP_INTERVAL_NANOS;
+    }
+
     /** Forgets unused paths, unless finding them again would take time. */
     private void sweep() {
         for (Path path : List.copyOf(paths.values())) {
-            long idleNanos = path.failedSearches > 0 ? SEARCH_INTERVAL_NANOS : SWEEP_INTERVAL_NANOS;
-            boolean isUnused = context.nowNanos - path.usedNanos >= idleNanos && path.check == null;
+            long idleNanos = context.nowNanos - path.usedNanos;
+            if (idleNanos < SWEEP_INTERVAL_NANOS) continue;
+            boolean isUnused = idleNanos >= retentionNanos(path) && path.check == null;
             if (isUnused && path.carrier.equals(preferred) && !path.hasTcpFailed()
                     || context.host.memberAt(path.peer) == null) remove(path.peer);
         }
