@@ -13,6 +13,7 @@ import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.SortedList;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
@@ -88,7 +89,14 @@ public final class Grapevine implements AutoCloseable {
     private volatile Snapshot snapshot = new Snapshot(-1, List.of());
 
     /** The member list, sorted by name, and its version. */
-    record Snapshot(long version, List<Member> members) {}
+    record Snapshot(long version, List<Member> members) {
+        /** Returns the member with this name; null if there is none. */
+        @Nullable
+        Member find(String name) {
+            int index = SortedList.indexOf(members, member -> member.name().compareTo(name));
+            return index < 0 ? null : members.get(index);
+        }
+    }
 
     Grapevine(
             String name,
@@ -208,7 +216,11 @@ public final class Grapevine implements AutoCloseable {
 
     /** Returns the member with this name; empty if it is unknown. */
     public Optional<Member> member(String name) {
-        return members().stream().filter(member -> member.name().equals(name)).findFirst();
+        Snapshot cached = snapshot;
+        return Optional.ofNullable(
+                cached.version() == router.version()
+                        ? cached.find(name)
+                        : driver.read(() -> machine.membership().member(name)));
     }
 
     /** Returns the number of alive or suspect members, including this node. Does not block. */

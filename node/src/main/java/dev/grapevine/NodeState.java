@@ -102,6 +102,17 @@ public final class NodeState {
         return values;
     }
 
+    /** Returns a node's values whose keys have a prefix, by the rest of the key, ascending. */
+    Map<String, String> stringsAfterPrefix(String owner, String prefix) {
+        Map<String, String> values = new LinkedHashMap<>();
+        Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
+            byte[] value = key.name().startsWith(prefix) ? entry.latestValue() : null;
+            if (value != null)
+                values.put(key.name().substring(prefix.length()), new String(value, StandardCharsets.UTF_8));
+        });
+        return values;
+    }
+
     /** Returns a copy of a node's entire state, by key. It is {@linkplain ReplicatedState weakly consistent}. */
     public Map<String, byte[]> of(String owner) {
         Map<String, byte[]> values = new LinkedHashMap<>();

@@ -8,12 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class ServiceCodec {
     private static final int MAX_CHARS = 131_072;
     private static final String GENERATION = "&generation=";
+
+    private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
 
     private ServiceCodec() {}
 
@@ -68,7 +71,11 @@ final class ServiceCodec {
         int end = text.indexOf('?');
         if (end < 0 || text.length() > MAX_CHARS + GENERATION.length() + 19) return null;
         try {
-            Service service = Service.named(decode(text.substring(0, end))).id(id);
+            String address = "";
+            int port = 0;
+            int weight = 1;
+            int warningWeight = 1;
+            Duration expiry = Duration.ZERO;
             List<String> tags = new ArrayList<>();
             Map<String, String> metadata = new HashMap<>();
             Map<String, Service.Endpoint> tagged = new HashMap<>();
@@ -76,18 +83,17 @@ final class ServiceCodec {
             for (String field : text.substring(end + 1).split("&")) {
                 int equals = field.indexOf('=');
                 if (equals < 0) continue;
-                List<String> values = Arrays.stream(field.substring(equals + 1).split(":", -1))
-                        .map(ServiceCodec::decode)
-                        .toList();
+                List<String> values = new ArrayList<>();
+                for (String encoded : field.substring(equals + 1).split(":", -1)) values.add(decode(encoded));
                 String value = values.getFirst();
                 switch (field.substring(0, equals)) {
-                    case "address" -> service = service.address(value);
-                    case "port" -> service = service.port(Integer.parseInt(value));
-                    case "weight" -> service = service.weight(Integer.parseInt(value));
-                    case "warning-weight" -> service = service.warningWeight(Integer.parseInt(value));
+                    case "address" -> address = value;
+                    case "port" -> port = Integer.parseInt(value);
+                    case "weight" -> weight = Integer.parseInt(value);
+                    case "warning-weight" -> warningWeight = Integer.parseInt(value);
                     case "tagged" ->
                         tagged.put(value, new Service.Endpoint(values.get(1), Integer.parseInt(values.get(2))));
-                    case "expiry" -> service = service.expiry(Duration.parse(value));
+                    case "expiry" -> expiry = Duration.parse(value);
                     case "tag" -> tags.add(value);
                     case "meta" -> metadata.put(value, values.get(1));
                     case "check" ->
@@ -105,18 +111,28 @@ final class ServiceCodec {
             }
             return new Service(
                     id,
-                    service.name(),
-                    service.address(),
-                    service.port(),
+                    decode(text.substring(0, end)),
+                    address,
+                    port,
                     tags,
                     metadata,
-                    service.weight(),
-                    service.warningWeight(),
+                    weight,
+                    warningWeight,
                     tagged,
                     List.copyOf(checks.values()),
-                    service.expiry());
+                    expiry);
         } catch (IllegalArgumentException | IndexOutOfBoundsException | DateTimeException e) {
             return null;
+        }
+    }
+
+    /** Returns the name of an encoded service without parsing the rest; empty if it is malformed. */
+    static Optional<String> name(String text) {
+        int end = text.indexOf('?');
+        try {
+            return end < 0 ? Optional.empty() : Optional.of(decode(text.substring(0, end)));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
         }
     }
 
@@ -128,8 +144,9 @@ final class ServiceCodec {
     /** Returns what {@link #withGeneration} appended; {@code Long.MAX_VALUE} if there is nothing. */
     static long generation(String text) {
         int start = text.lastIndexOf(GENERATION);
-        String digits = start < 0 ? "" : text.substring(start + GENERATION.length());
-        return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : Long.MAX_VALUE;
+        if (start < 0) return Long.MAX_VALUE;
+        String digits = text.substring(start + GENERATION.length());
+        return DIGITS.matcher(digits).matches() ? Long.parseLong(digits) : Long.MAX_VALUE;
     }
 
     /** Encodes the checks of a node, in the format of a service without other fields. */

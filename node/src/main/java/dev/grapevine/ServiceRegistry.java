@@ -2,21 +2,19 @@ package dev.grapevine;
 
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
+import dev.grapevine.ServiceIndex.Ref;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.state.Entry;
 import dev.grapevine.state.StateEvent.Changed;
+import dev.grapevine.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -63,13 +61,6 @@ public final class ServiceRegistry {
     private static final Check UNCONFIRMED = new Check(
             "_restart", "Restart", Health.CRITICAL, "the node has restarted and not registered this service again");
 
-    /** A service, and the last generation of its node for which it holds. */
-    private record Listed(Service service, long generation) {
-        Service on(@Nullable Member node) {
-            return node != null && node.generation() > generation ? service.with(UNCONFIRMED) : service;
-        }
-    }
-
     private record NodeChecksChanged(String member) implements ListenerRegistry.InternalEvent {}
 
     private record ServiceChanged(String name) implements ListenerRegistry.InternalEvent {}
@@ -79,26 +70,21 @@ public final class ServiceRegistry {
     private final Set<String> registered = new HashSet<>(); // ids registered by this process; guarded by itself
     private boolean hasSetNodeChecks; // guarded by registered
     private final ListenerRegistry listeners;
-    private final Map<String, SortedMap<String, Listed>> byOwner = new HashMap<>(); // by id; guarded by this
-    private final Map<String, List<Check>> nodeChecks = new HashMap<>(); // by member; guarded by this
-    // Indexed by service name in any case, owner and id; guarded by this.
-    private final SortedMap<String, SortedMap<String, SortedMap<String, Listed>>> byName =
-            new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    private Map<String, Member> members = Map.of(); // guarded by this
-    private long version = -1; // of members
+    private final ServiceIndex index = new ServiceIndex(); // without expired services; changed under the lock of this
 
     ServiceRegistry(Grapevine node, Driver driver, ListenerRegistry listeners) {
         this.node = node;
         this.listeners = listeners;
         this.reaper = new ServiceReaper(node, driver, this);
         listeners.addCoalescing(
-                Coalescing.newest(Changed.class, Changed::key),
-                change -> !change.key().isShared() && change.key().name().startsWith(PREFIX),
-                change -> refresh(change.key().owner(), change.key().name()));
+                // Merging a rename would lose a name that the index may list.
+                Coalescing.newest(Changed.class, change -> List.of(change.key(), namesIn(change))),
+                change -> !change.key().isShared() && change.key().name().startsWith(PREFIX) && hasNewValue(change),
+                this::serviceChanged);
         listeners.addCoalescing(
                 Coalescing.newest(Changed.class, Changed::key),
-                change -> !change.key().isShared() && change.key().name().equals(NODE_CHECKS),
-                change -> refreshNodeChecks(change.key().owner()));
+                change -> !change.key().isShared() && change.key().name().equals(NODE_CHECKS) && hasNewValue(change),
+                change -> nodeChecksChanged(change.key().owner()));
         node.onMember(this::memberChanged);
         for (Member member : node.members()) refreshAll(member.name());
         reaper.registerHandler();
@@ -181,8 +167,13 @@ public final class ServiceRegistry {
     }
 
     /** Returns the {@linkplain #setNodeChecks checks of a member}, sorted by id. */
-    public synchronized List<Check> nodeChecks(String member) {
-        return nodeChecks.getOrDefault(member, List.of());
+    public List<Check> nodeChecks(String member) {
+        if (!canBeMember(member)) return List.of();
+        return node.state()
+                .nodeState()
+                .getString(member, NODE_CHECKS)
+                .map(ServiceCodec::parseChecks)
+                .orElse(List.of());
     }
 
     /** Adds a listener that receives a member's name when its {@link #nodeChecks} change. */
@@ -205,15 +196,22 @@ public final class ServiceRegistry {
     }
 
     /** Returns all instances of a service, including unhealthy ones, sorted by node and id. Names are case-insensitive, as in DNS. */
-    public synchronized List<Instance> find(String name) {
+    public List<Instance> find(String name) {
         List<Instance> found = new ArrayList<>();
-        byName.getOrDefault(name, new TreeMap<>()).forEach((owner, services) -> {
-            Member member = member(owner);
-            if (member != null)
-                for (Listed listed : services.values())
-                    found.add(new Instance(member, listed.on(member), nodeChecks(owner)));
-        });
+        Grapevine.Snapshot members = node.snapshot();
+        for (Ref ref : index.find(name)) {
+            Member member = members.find(ref.owner());
+            String text = textOf(ref.owner(), ref.id());
+            Service service = ServiceCodec.parse(ref.id(), text);
+            if (member != null && service != null && service.name().equals(ref.name())) // the index may lag
+            found.add(new Instance(member, asSeenOn(member, service, text), nodeChecks(ref.owner())));
+        }
         return found;
+    }
+
+    private static Service asSeenOn(@Nullable Member member, Service service, String text) {
+        boolean hasRestarted = member != null && member.generation() > ServiceCodec.generation(text);
+        return hasRestarted ? service.with(UNCONFIRMED) : service;
     }
 
     /** Returns the instances of a service whose checks all pass and whose node is live. */
@@ -224,18 +222,20 @@ public final class ServiceRegistry {
     }
 
     /** Returns the services of a member. */
-    public synchronized List<Service> of(String member) {
-        return byOwner.getOrDefault(member, new TreeMap<>()).values().stream()
-                .map(listed -> listed.on(member(member)))
-                .toList();
+    public List<Service> of(String member) {
+        List<Service> services = new ArrayList<>();
+        Member owner = node.member(member).orElse(null);
+        textsOf(member).forEach((id, text) -> {
+            Service service = ServiceCodec.parse(id, text);
+            if (service != null && index.contains(new Ref(service.name(), member, id)))
+                services.add(asSeenOn(owner, service, text));
+        });
+        return List.copyOf(services);
     }
 
     /** Returns the names of all services in ascending order, in each spelling that an instance uses. */
-    public synchronized Set<String> names() {
-        Set<String> names = new TreeSet<>();
-        for (SortedMap<String, Listed> services : byOwner.values())
-            for (Listed listed : services.values()) names.add(listed.service().name());
-        return names;
+    public Set<String> names() {
+        return index.names();
     }
 
     /**
@@ -249,88 +249,91 @@ public final class ServiceRegistry {
                 change -> listener.accept(change.name()));
     }
 
-    private synchronized @Nullable Member member(String name) {
-        if (version != node.version()) {
-            Grapevine.Snapshot now = node.snapshot();
-            Map<String, Member> fresh = new HashMap<>();
-            for (Member member : now.members()) fresh.put(member.name(), member);
-            members = fresh;
-            version = now.version();
-        }
-        return members.get(name);
+    private String textOf(String owner, String id) {
+        return node.state().nodeState().getString(owner, PREFIX + id).orElse("");
     }
 
-    private synchronized List<String> namesOf(String owner) {
-        return byOwner.getOrDefault(owner, new TreeMap<>()).values().stream()
-                .map(listed -> listed.service().name())
-                .toList();
+    /** Returns the encoded services of a member, ascending by id. */
+    private Map<String, String> textsOf(String owner) {
+        return canBeMember(owner) ? node.state().nodeState().stringsAfterPrefix(owner, PREFIX) : Map.of();
+    }
+
+    private static boolean canBeMember(String name) {
+        return !name.isEmpty() && Wire.utf8Size(name) <= Member.MAX_NAME_BYTES;
+    }
+
+    private static boolean hasNewValue(Changed change) {
+        Entry before = change.before();
+        Entry after = change.after();
+        return before.hasValue() != after.hasValue()
+                || after.hasValue()
+                        && !before.latest().value().equals(after.latest().value());
+    }
+
+    /** Returns the service's names before and after a change. */
+    private static Set<String> namesIn(Changed change) {
+        Set<String> names = new TreeSet<>();
+        for (Entry entry : List.of(change.before(), change.after())) {
+            byte[] value = entry.latestValue();
+            if (value != null)
+                ServiceCodec.name(new String(value, StandardCharsets.UTF_8)).ifPresent(names::add);
+        }
+        return names;
+    }
+
+    private void serviceChanged(Changed change) {
+        String id = change.key().name().substring(PREFIX.length());
+        for (String name : namesIn(change)) {
+            Ref ref = new Ref(name, change.key().owner(), id);
+            if (refresh(ref) || index.contains(ref)) listeners.publish(new ServiceChanged(name));
+        }
     }
 
     private void memberChanged(MemberChanged change) {
         String name = change.member().name();
         if (reaper.onMemberChanged(change)) refreshAll(name);
-        notifyListeners(new HashSet<>(namesOf(name)));
+        notifyServicesOf(name);
+    }
+
+    private void nodeChecksChanged(String owner) {
+        listeners.publish(new NodeChecksChanged(owner));
+        notifyServicesOf(owner);
+    }
+
+    private void notifyServicesOf(String owner) {
+        refsOf(owner).stream()
+                .filter(index::contains)
+                .map(Ref::name)
+                .distinct()
+                .forEach(name -> listeners.publish(new ServiceChanged(name)));
+    }
+
+    private List<Ref> refsOf(String owner) {
+        List<Ref> refs = new ArrayList<>();
+        textsOf(owner)
+                .forEach((id, text) -> ServiceCodec.name(text).ifPresent(name -> refs.add(new Ref(name, owner, id))));
+        return refs;
     }
 
     /** Re-reads all services of a member. */
     void refreshAll(String owner) {
-        Set<String> keys = new TreeSet<>(node.state().nodeState().of(owner).keySet());
-        for (Service listed : of(owner)) keys.add(PREFIX + listed.id());
-        for (String key : keys) if (key.startsWith(PREFIX)) refresh(owner, key);
-        refreshNodeChecks(owner);
+        for (Ref ref : refsOf(owner)) if (refresh(ref)) listeners.publish(new ServiceChanged(ref.name()));
     }
 
-    private void refreshNodeChecks(String owner) {
-        synchronized (this) {
-            List<Check> checks = node.state()
-                    .nodeState()
-                    .get(owner, NODE_CHECKS)
-                    .map(bytes -> ServiceCodec.parseChecks(new String(bytes, StandardCharsets.UTF_8)))
-                    .orElse(List.of());
-            if (checks.equals(nodeChecks(owner))) return;
-            if (checks.isEmpty()) nodeChecks.remove(owner);
-            else nodeChecks.put(owner, checks);
-        }
-        listeners.publish(new NodeChecksChanged(owner));
-        notifyListeners(new HashSet<>(namesOf(owner)));
-    }
-
-    /** Re-reads one entry from the replica instead of applying the event, so the order of events does not matter. */
-    private void refresh(String owner, String key) {
-        String id = key.substring(PREFIX.length());
-        Set<String> names = new HashSet<>();
-        synchronized (this) {
-            String text = node.state().nodeState().getString(owner, key).orElse("");
-            Listed now = Optional.ofNullable(ServiceCodec.parse(id, text))
-                    .filter(service ->
-                            service.expiry().isZero() || !reaper.isExpired(service.expiry(), owner, member(owner)))
-                    .map(service -> new Listed(service, ServiceCodec.generation(text)))
-                    .orElse(null);
-            SortedMap<String, Listed> services = byOwner.computeIfAbsent(owner, k -> new TreeMap<>());
-            Listed before = now == null ? services.remove(id) : services.put(id, now);
-            if (services.isEmpty()) byOwner.remove(owner);
-            if (Objects.equals(before, now)) return;
-            if (before != null) {
-                names.add(before.service().name());
-                // Both maps exist while they contain a service.
-                SortedMap<String, SortedMap<String, Listed>> owners =
-                        Objects.requireNonNull(byName.get(before.service().name()));
-                SortedMap<String, Listed> instances = Objects.requireNonNull(owners.get(owner));
-                instances.remove(id);
-                if (instances.isEmpty()) owners.remove(owner);
-                if (owners.isEmpty()) byName.remove(before.service().name());
-            }
-            if (now != null) {
-                names.add(now.service().name());
-                byName.computeIfAbsent(now.service().name(), k -> new TreeMap<>())
-                        .computeIfAbsent(owner, k -> new TreeMap<>())
-                        .put(id, now);
-            }
-        }
-        notifyListeners(names);
-    }
-
-    private void notifyListeners(Set<String> names) {
-        for (String name : names) listeners.publish(new ServiceChanged(name));
+    /**
+     * Lists an instance if the replica has it now, so the order of events does not matter.
+     *
+     * @return whether the index changed
+     */
+    private synchronized boolean refresh(Ref ref) {
+        Service service = ServiceCodec.parse(ref.id(), textOf(ref.owner(), ref.id()));
+        boolean isListed = service != null
+                && service.name().equals(ref.name())
+                && (service.expiry().isZero()
+                        || !reaper.isExpired(
+                                service.expiry(),
+                                ref.owner(),
+                                node.member(ref.owner()).orElse(null)));
+        return isListed ? index.add(ref) : index.remove(ref);
     }
 }

@@ -26,6 +26,28 @@ class ServicesTest {
                 .toList();
     }
 
+    /** So many changes at once that the registry's own listener merges them. */
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void renamedInstancesAreListedOnlyUnderTheirLastName(SimulatedCluster cluster) {
+        ServiceRegistry services = cluster.node(0).services();
+        for (String name : List.of("first", "second", "Third")) {
+            for (int id = 0; id < 1_500; id++)
+                services.register(Service.named(name).id("id-" + id));
+            if (name.equals("first")) cluster.runFor(Duration.ofSeconds(1));
+        }
+        services.register(Service.named("third").id("id-0a"));
+        cluster.runFor(Duration.ofSeconds(2));
+
+        for (Grapevine node : cluster.nodes()) {
+            assertThat(node.services().names()).containsExactly("Third", "third");
+            assertThat(node.services().find("THIRD"))
+                    .hasSize(1_501)
+                    .map(found -> found.service().id())
+                    .isSorted();
+            assertThat(node.services().of("no such member".repeat(20))).isEmpty();
+        }
+    }
+
     @GrapevineTest(nodes = 4, seeds = 3)
     void aServiceExpiresAfterItsNodeFailedAndReturnsWithIt(SimulatedCluster cluster) {
         for (int i : List.of(0, 3))
