@@ -233,7 +233,9 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             for (Wait wait : waits)
                 wait.targets.forEach((peer, target) -> {
                     boolean mayBeOutdated = target.knowsInSyncMember && inSyncMembers.isEmpty();
-                    if (!target.missing.isEmpty() || mayBeOutdated) ask(peer, effects);
+                    // A response lists all origins, and tells nothing new while the missing ones arrive.
+                    boolean isStalled = !target.missing.removeIf(contains) && !target.missing.isEmpty();
+                    if (isStalled || mayBeOutdated) ask(peer, effects);
                 });
         }
         int required = requiredResponses(context);
@@ -314,7 +316,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private boolean tryFinish(Wait wait, ProtocolContext context, List<Effect<SyncMessage>> effects) {
         boolean hasAll = true;
         for (Target target : wait.targets.values()) {
-            target.missing.removeIf(contains);
+            // One missing range is enough to keep waiting, so the others need no check yet.
+            while (!target.missing.isEmpty() && contains.test(target.missing.getLast())) target.missing.removeLast();
             hasAll &= target.missing.isEmpty();
         }
         Object result = true;

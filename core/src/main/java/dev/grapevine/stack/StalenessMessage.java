@@ -15,7 +15,7 @@ sealed interface StalenessMessage extends Encodable {
      * Asks what the receiver has.
      *
      * @param askedNanos the sender's monotonic time, which the response echoes
-     * @param hashes of the sender's versions, one per bucket of origins
+     * @param hashes of the sender's versions, one per bucket of origins; a power of two of them
      */
     record Request(long askedNanos, int[] hashes) implements StalenessMessage {}
 
@@ -35,12 +35,17 @@ sealed interface StalenessMessage extends Encodable {
     default StalenessMessage visitFields(Fields f) {
         return switch (f.typeTag(this, Examples.ALL)) {
             case Request(long askedNanos, int[] hashes) ->
-                new Request(f.varint(askedNanos), f.ints(hashes, f.varint(hashes.length, 1, MAX_BUCKETS)));
+                new Request(
+                        f.varint(askedNanos), f.ints(hashes, 1 << f.varint(log2(hashes.length), 0, log2(MAX_BUCKETS))));
             case Response(long askedNanos, List<SequenceRange> ranges) ->
                 new Response(
                         f.varint(askedNanos),
                         f.list(ranges, Integer.MAX_VALUE, 10, Examples.RANGE, StalenessMessage::range));
         };
+    }
+
+    private static int log2(int powerOfTwo) {
+        return Integer.numberOfTrailingZeros(powerOfTwo);
     }
 
     private static SequenceRange range(SequenceRange range, Fields f) {

@@ -9,7 +9,6 @@ import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.stack.StalenessMessage.Request;
 import dev.grapevine.stack.StalenessMessage.Response;
 import dev.grapevine.state.StateReplica;
-import dev.grapevine.wire.Hash;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -95,7 +94,8 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
         switch (input) {
             case Input.CommandReceived(long id, DigestCompared compared) -> onCompared(compared, context, effects);
             case Input.Received(Address from, Request request) ->
-                effects.add(new Effect.Send<>(from, respond(request)));
+                effects.add(new Effect.Send<>(
+                        from, new Response(request.askedNanos(), state.rangesThatDiffer(request.hashes()))));
             case Input.Received(Address from, Response response) -> onResponse(from, response, nowNanos);
             default -> {}
         }
@@ -133,7 +133,7 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     // Backs off while nobody responds, so that an overloaded cluster gets no extra load.
     private long nextRequestNanos() {
-        if (target != null) return lastAskedNanos + periodNanos;
+        if (target != null) return Math.max(lastAskedNanos, target.renewedNanos) + periodNanos;
         long retryNanos =
                 Math.clamp((lastAskedNanos - confirmedNanos) / 4, periodNanos / 2, MAX_RETRY_PERIODS * periodNanos);
         return Math.max(confirmedNanos + ASK_AFTER_PERIODS * periodNanos, lastAskedNanos + retryNanos);
@@ -141,33 +141,13 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     private void ask(List<Address> peers, ProtocolContext context, List<Effect<StalenessMessage>> effects) {
         lastAskedNanos = context.nowNanos();
-        List<SequenceRange> ranges = state.syncRanges();
-        int buckets = Math.clamp(ranges.size() / ORIGINS_PER_BUCKET, 1, StalenessMessage.MAX_BUCKETS);
+        int buckets = Integer.highestOneBit(
+                Math.clamp(state.activeOrigins() / ORIGINS_PER_BUCKET, 1, StalenessMessage.MAX_BUCKETS));
         for (Address peer : peers) {
             if (outstanding.size() == MAX_OUTSTANDING) outstanding.removeFirst();
             outstanding.add(new Asked(peer, lastAskedNanos));
-            effects.add(new Effect.Send<>(peer, new Request(lastAskedNanos, hashes(ranges, buckets))));
+            effects.add(new Effect.Send<>(peer, new Request(lastAskedNanos, state.bucketHashes(buckets))));
         }
-    }
-
-    private Response respond(Request request) {
-        List<SequenceRange> ranges = new ArrayList<>(state.syncRanges());
-        int[] remote = request.hashes();
-        int[] local = hashes(ranges, remote.length);
-        ranges.removeIf(range -> local[bucket(range, local.length)] == remote[bucket(range, local.length)]);
-        return new Response(request.askedNanos(), ranges);
-    }
-
-    private static int[] hashes(List<SequenceRange> ranges, int buckets) {
-        int[] hashes = new int[buckets];
-        for (SequenceRange range : ranges)
-            hashes[bucket(range, buckets)] ^=
-                    Long.hashCode(Hash.join(range.source(), Hash.join(range.first(), range.last())));
-        return hashes;
-    }
-
-    private static int bucket(SequenceRange range, int buckets) {
-        return Math.floorMod(Hash.mix(range.source()), buckets);
     }
 
     private void onResponse(Address from, Response response, long nowNanos) {
@@ -192,7 +172,9 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     private void checkTarget(long nowNanos) {
         if (target == null) return;
-        target.missing.removeIf(this::isSettled);
+        // Progress renews the target, since asking again costs a new node a list of all origins.
+        if (target.missing.removeIf(this::isSettled))
+            target = new Target(target.peer, target.askedNanos, nowNanos, target.missing);
         if (target.missing.isEmpty()) confirm(target.peer, target.askedNanos);
         else if (nowNanos - target.renewedNanos > TARGET_TIMEOUT_PERIODS * periodNanos)
             target = null; // the peer may be gone

@@ -1,8 +1,11 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.protocol.SortedList;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
@@ -11,6 +14,7 @@ import dev.grapevine.wire.MalformedPacketException.Reason;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +65,8 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
     }
 
     private final Map<Address, List<Message>> outbox = new LinkedHashMap<>(); // messages to one peer share packets
+    private final SortedList<Address> ring = new SortedList<>(Comparator.comparingLong(TreeBroadcast::position));
+    private MemberSnapshot snapshot = MemberSnapshot.EMPTY; // whose live peers are on the ring
     private final long bytesPerSecond;
     private final boolean plaintext;
     private long flushAtNanos = Long.MAX_VALUE;
@@ -90,8 +96,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
                     forwardedBytes = 0;
                 }
                 // In an encrypted cluster, a member may also send from behind a NAT whose address is in no member list.
-                if (forwardedBytes < bytesPerSecond
-                        && (!plaintext || context.snapshot().livePeers().contains(from)))
+                if (forwardedBytes < bytesPerSecond && (!plaintext || isLivePeer(from, context)))
                     forwardedBytes += (long) forward(message, context) * message.sizeBytes();
             }
             case Input.Tick<Message, Broadcast>() -> {
@@ -115,6 +120,31 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
         return Hash.mix(address.high() ^ Hash.mix(address.low() << 16 | address.port()));
     }
 
+    private void updateRing(ProtocolContext context) {
+        MemberSnapshot latest = context.snapshot();
+        if (latest == snapshot) return;
+        String self = context.self().name();
+        for (MemberSnapshot.Change change : latest.changesSince(snapshot)) {
+            Member before = change.before();
+            Member after = change.after();
+            if (before != null && before.isLive() && !before.name().equals(self)) ring.remove(before.address());
+            if (after != null && after.isLive() && !after.name().equals(self)) ring.add(after.address());
+        }
+        snapshot = latest;
+    }
+
+    private boolean isLivePeer(Address address, ProtocolContext context) {
+        updateRing(context);
+        return address.equals(firstFrom(position(address)));
+    }
+
+    /** Returns the first live peer at or after a position; null if there are no live peers. */
+    private @Nullable Address firstFrom(long position) {
+        List<Address> peers = ring.asList();
+        if (peers.isEmpty()) return null;
+        return peers.get(ring.lowerBound(peer -> Long.compare(position(peer), position)) % peers.size());
+    }
+
     /**
      * Splits the message's arc into equal parts and sends it to the first member in each. Returns the number of copies.
      */
@@ -124,25 +154,19 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
         if (length == 0) return 0;
         int copies = 0;
         long partLength = Long.divideUnsigned(length, FANOUT) + 1;
-        @Nullable Address[] children = new Address[FANOUT];
-        long[] nearest = new long[FANOUT];
-        for (Address peer : context.snapshot().livePeers()) {
-            long distance = position(peer) - start - 1;
-            if (Long.compareUnsigned(distance, length) >= 0) continue;
-            int branch = (int) Long.divideUnsigned(distance, partLength);
-            if (children[branch] != null && Long.compareUnsigned(distance, nearest[branch]) >= 0) continue;
-            children[branch] = peer;
-            nearest[branch] = distance;
-        }
+        updateRing(context);
         long end = length;
         for (int branch = FANOUT - 1; branch >= 0; branch--) {
-            Address to = children[branch];
-            if (to == null) continue;
+            long first = branch * partLength;
+            Address to = firstFrom(start + 1 + first);
+            if (to == null) break;
+            long distance = position(to) - start - 1;
+            if (Long.compareUnsigned(distance, first) < 0 || Long.compareUnsigned(distance, end) >= 0) continue;
             copies++;
             if (outbox.isEmpty()) flushAtNanos = context.nowNanos();
             outbox.computeIfAbsent(to, key -> new ArrayList<>())
-                    .add(new Message(message.origin(), end - nearest[branch] - 1, message.number(), message.message()));
-            end = nearest[branch];
+                    .add(new Message(message.origin(), end - distance - 1, message.number(), message.message()));
+            end = distance;
         }
         return copies;
     }

@@ -107,18 +107,18 @@ final class DeltaExchange {
                 replica.scuttlebutt.ignoreNonMember(origin);
                 continue;
             }
-            OriginLog log = store.logs.of(origin);
+            OriginLog log = store.logs.of(replica.members.withSharedName(origin));
             long hashBefore = log.digest();
             missedTombstones |= segment.collected() > log.complete;
             store.apply(segment, keysInMessage);
             if (log.digest() == hashBefore) continue;
-            log.changedNanos = replica.nowNanos;
-            replica.scuttlebutt.onUpdatesArrived(origin);
+            replica.scuttlebutt.onAdvanced(log);
             advanced = true;
         }
         if (missedTombstones) replica.reconciliation.start(from);
         if (advanced) replica.onRemoteUpdate(delta.relayedBytes() > 0);
-        if (delta.more()) truncatedNanos = replica.nowNanos;
+        // One that brings nothing is no progress: repeating it must not put off a full reconciliation.
+        if (delta.more() && advanced) truncatedNanos = replica.nowNanos;
         if (delta.relayedBytes() == 0) replica.puller.onDelta(from, delta);
     }
 

@@ -19,11 +19,30 @@ import org.jspecify.annotations.Nullable;
  */
 final class EntryTable {
     private final long hashSecret;
-    private final RowTable<StateKey, Partition> partitions = new RowTable<>(Partition::contains);
+    private final RowTable<StateKey, Partition> partitions = new RowTable<>() {
+        @Override
+        boolean hasKey(Partition partition, StateKey key) {
+            return partition.namespace.equals(key.namespace()) && partition.owner.equals(key.owner());
+        }
 
-    private record Partition(String owner, String namespace, RowTable<byte[], Object> rows) {
-        boolean contains(StateKey key) {
-            return namespace.equals(key.namespace()) && owner.equals(key.owner());
+        @Override
+        int hashOfKeyIn(Partition partition) {
+            return partitionHash(new StateKey(partition.owner, partition.namespace, ""));
+        }
+    };
+
+    private final class Partition extends RowTable<byte[], Object> {
+        final String owner;
+        final String namespace;
+
+        Partition(String owner, String namespace) {
+            this.owner = owner;
+            this.namespace = namespace;
+        }
+
+        @Override
+        int hashOfKeyIn(Object row) {
+            return hash(PackedEntry.packName(key(row).name()));
         }
 
         StateKey key(Object row) {
@@ -42,15 +61,16 @@ final class EntryTable {
                     : PackedEntry.latestValue((byte[]) row);
         }
 
-        static boolean hasName(Object row, byte[] packedName) {
+        @Override
+        boolean hasKey(Object row, byte[] packedName) {
             byte[] packed = row instanceof KeyedEntry keyed
                     ? PackedEntry.packName(keyed.key().name())
                     : (byte[]) row;
             return PackedEntry.hasName(packed, packedName);
         }
 
-        void forEach(BiConsumer<StateKey, Entry> action) {
-            rows.forEach(row -> {
+        void forEachEntry(BiConsumer<StateKey, Entry> action) {
+            forEach(row -> {
                 Entry entry = entry(row);
                 if (!entry.isAbsent()) action.accept(key(row), entry);
             });
@@ -95,13 +115,13 @@ final class EntryTable {
     /** Visits the entries that have the owner and namespace of this key. */
     void forEachInPartitionOf(StateKey key, BiConsumer<StateKey, Entry> action) {
         Partition partition = partitions.get(partitionHash(key), key);
-        if (partition != null) partition.forEach(action);
+        if (partition != null) partition.forEachEntry(action);
     }
 
     /** Visits the entries whose namespace matches. */
     void forEach(Predicate<String> namespaces, BiConsumer<StateKey, Entry> action) {
         partitions.forEach(partition -> {
-            if (namespaces.test(partition.namespace)) partition.forEach(action);
+            if (namespaces.test(partition.namespace)) partition.forEachEntry(action);
         });
     }
 
@@ -117,10 +137,9 @@ final class EntryTable {
         int partitionHash = partitionHash(key);
         int partition = partitions.find(partitionHash, key);
         if (partition == RowTable.NONE)
-            partition = partitions.add(
-                    partitionHash, new Partition(key.owner(), key.namespace(), new RowTable<>(Partition::hasName)));
+            partition = partitions.add(partitionHash, new Partition(key.owner(), key.namespace()));
         long first = (long) partition << 32;
-        RowTable<byte[], Object> rows = partition(first).rows;
+        Partition rows = partition(first);
         byte[] name = PackedEntry.packName(key.name());
         int nameHash = hash(name);
         int number = rows.find(nameHash, name);
@@ -138,12 +157,12 @@ final class EntryTable {
     /** Sets the entry of the key that has this row id. */
     void set(long rowId, StateKey key, Entry entry) {
         Object row = PackedEntry.canPack(key, entry) ? PackedEntry.pack(key.name(), entry) : new KeyedEntry(key, entry);
-        partition(rowId).rows.set((int) rowId, row);
+        partition(rowId).set((int) rowId, row);
     }
 
     /** Removes the key that has this row id, which another key may then get. */
     void remove(long rowId, StateKey key) {
-        RowTable<byte[], Object> rows = partition(rowId).rows;
+        Partition rows = partition(rowId);
         rows.remove(hash(PackedEntry.packName(key.name())), (int) rowId);
         if (rows.isEmpty()) partitions.remove(partitionHash(key), (int) (rowId >>> 32));
     }
@@ -155,7 +174,7 @@ final class EntryTable {
     Stream<KeyedEntry> snapshot() {
         List<Object> rows = new ArrayList<>();
         List<Partition> partitionOfRow = new ArrayList<>();
-        partitions.forEach(partition -> partition.rows.forEach(row -> {
+        partitions.forEach(partition -> partition.forEach(row -> {
             rows.add(row);
             partitionOfRow.add(partition);
         }));
@@ -170,12 +189,12 @@ final class EntryTable {
     }
 
     private Object row(long rowId) {
-        return Objects.requireNonNull(partition(rowId).rows.row((int) rowId));
+        return Objects.requireNonNull(partition(rowId).row((int) rowId));
     }
 
     private @Nullable Object row(Partition partition, String name) {
         byte[] packedName = PackedEntry.packName(name);
-        return partition.rows.get(hash(packedName), packedName);
+        return partition.get(hash(packedName), packedName);
     }
 
     private int partitionHash(StateKey key) {

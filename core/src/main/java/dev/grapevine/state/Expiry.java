@@ -1,11 +1,9 @@
 package dev.grapevine.state;
 
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 
 /**
@@ -27,7 +25,7 @@ final class Expiry {
     private final StateReplica replica;
     private final StateStore store;
     private final Deadlines deadlines;
-    private final Map<Origin, Long> lastLiveNanos = new HashMap<>(); // of recent writers; the order does not matter
+    private final LinkedHashMap<Origin, Long> departedNanos = new LinkedHashMap<>(); // recent writers, oldest first
     private long sampledNanos = Long.MIN_VALUE / 2;
     private long standsInSinceNanos;
 
@@ -67,28 +65,38 @@ final class Expiry {
     }
 
     /**
-     * Notes which writers run, and whether this node stands in for the others. Both must last: while a partition begins or
+     * Notes whether this node stands in for writers that are gone. Both must last: while a partition begins or
      * heals, a node briefly takes running writers for failed, and must not end their values by its own clock.
      */
     private void sampleMembers() {
         long now = replica.nowNanos;
         if (now - sampledNanos < SAMPLE_NANOS) return;
-        List<Member> live =
-                replica.members.all().stream().filter(Member::isLive).toList();
         boolean standsIn = (!replica.isJoining || replica.isColdStart)
-                && live.stream()
-                                .filter(member -> member.status() == Status.ALIVE)
-                                .count()
-                        >= replica.members.minLive()
-                && replica.members.isFirstLive(replica.nodeStateOrigin.node());
+                && replica.members.isFirstLive(replica.nodeStateOrigin.node())
+                && replica.members.aliveCount() >= replica.members.minLive();
         if (!standsIn || now - sampledNanos > TAKEOVER_NANOS) standsInSinceNanos = now;
         sampledNanos = now;
-        for (Member member : live) lastLiveNanos.put(new Origin(member.name(), member.generation(), true), now);
-        lastLiveNanos.values().removeIf(liveNanos -> now - liveNanos > TAKEOVER_NANOS);
+    }
+
+    /** Notes that a live member has failed or ended. */
+    void onDeparture(Member member) {
+        while (!departedNanos.isEmpty() && !isRecent(departedNanos.firstEntry().getValue()))
+            departedNanos.pollFirstEntry();
+        departedNanos.putLast(new Origin(member.name(), member.generation(), true), replica.nowNanos);
+    }
+
+    private boolean isRecent(long nanos) {
+        return replica.nowNanos - nanos <= TAKEOVER_NANOS;
+    }
+
+    private boolean wasLiveRecently(Origin writer) {
+        Member member = replica.members.writer(writer);
+        Long departed = departedNanos.get(writer);
+        return member != null && member.isLive() || departed != null && isRecent(departed);
     }
 
     private boolean isResponsibleFor(Origin origin) {
-        boolean isOrphan = origin.shared() && !lastLiveNanos.containsKey(origin);
+        boolean isOrphan = origin.shared() && !wasLiveRecently(origin);
         return isLocal(origin) || isOrphan && sampledNanos - standsInSinceNanos >= TAKEOVER_NANOS;
     }
 

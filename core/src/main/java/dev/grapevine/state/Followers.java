@@ -69,8 +69,8 @@ final class Followers {
         if (peers.isEmpty()) peers.addAll(newPeers.get());
         for (Address peer : peers) {
             Key key = new Key(peer, origin);
-            Follower follower =
-                    followers.computeIfAbsent(key, absent -> new Follower(log.broadcastUpTo, replica.nowNanos));
+            Follower follower = followers.computeIfAbsent(
+                    key, absent -> new Follower(replica.spreader.spreadVersion(log), replica.nowNanos));
             // It had no reason to pull between streams. But one that has ignored the last offer is still silent.
             if (!follower.hasOpenOffer) follower.heardNanos = replica.nowNanos;
             follower.hasOpenOffer = true;

@@ -2,28 +2,23 @@ package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collection;
 import java.util.List;
 
 /** The live members in name order. A set of members is a bitmap over this order. */
 final class LiveView {
-    private final List<Member> members = new ArrayList<>();
-    private final long hash;
-    private int selfIndex;
+    static final LiveView EMPTY = new LiveView(List.of(), 0, 0);
 
-    /** Creates the view from all members, ascending by name. */
-    LiveView(Collection<Member> all, String selfName) {
-        long sum = 0;
-        for (Member member : all) {
-            if (!member.isLive()) continue;
-            if (member.name().equals(selfName)) selfIndex = members.size();
-            members.add(member);
-            sum = Hash.join(Hash.join(sum, Hash.of(member.name())), member.generation());
-        }
-        hash = sum;
+    private final List<Member> members;
+    private final int selfIndex;
+    private final long hash;
+
+    /** Creates the view from the live members, ascending by name, and a hash of their names and generations. */
+    LiveView(List<Member> live, int selfIndex, long hash) {
+        this.members = new ArrayList<>(live);
+        this.selfIndex = selfIndex;
+        this.hash = hash;
     }
 
     int size() {

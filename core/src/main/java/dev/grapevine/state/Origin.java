@@ -46,9 +46,14 @@ public final class Origin implements Comparable<Origin>, Recordable {
                     "node name must be 1 to " + MAX_NODE_BYTES + " bytes of UTF-8: " + bytes);
         if (generation < 0 || generation > MAX_GENERATION)
             throw new IllegalArgumentException("generation must be in 0.." + MAX_GENERATION + ": " + generation);
-        hash = Hash.join(Hash.of(node), generation << 1 | (shared ? 1 : 0));
+        hash = hash(node, generation, shared);
         this.node = shared ? "" : node;
         runId = shared ? hash : generation;
+    }
+
+    /** Returns the {@link #hash()} that an origin with these fields has. */
+    static long hash(String node, long generation, boolean shared) {
+        return Hash.join(Hash.of(node), generation << 1 | (shared ? 1 : 0));
     }
 
     /** Returns the shared origin with that {@link #runId}. */

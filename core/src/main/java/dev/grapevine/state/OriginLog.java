@@ -36,14 +36,8 @@ final class OriginLog {
     long requiredVersion;
     long complete; // every update up to this version is known or was overwritten
     long collected; // highest version whose tombstone was collected here
-    long storedComplete; // persisted value of complete
-    long storedCollected; // persisted value of collected
-    long broadcastUpTo; // for a local origin: the last version that was broadcast
     long changedNanos; // when maxVersion last advanced
     boolean ended; // the process has ended and will write no more
-    // A log that is known only from other origins' entries has never advanced, so changedNanos says nothing about it.
-    long stuckSinceNanos = Long.MAX_VALUE;
-    long retiredSinceNanos = Long.MAX_VALUE;
 
     OriginLog(Origin origin) {
         this.origin = origin;
@@ -103,16 +97,6 @@ final class OriginLog {
     /** Returns the newest version of any key, 0 for none. */
     long lastVersion() {
         return slots.lastVersion();
-    }
-
-    boolean isStored() {
-        return storedComplete == complete && storedCollected == collected;
-    }
-
-    /** Records that the current progress has been persisted. */
-    void markStored() {
-        storedComplete = complete;
-        storedCollected = collected;
     }
 
     /** Returns a hash of the slots above {@code maxVersion} and of a possible gap below it; 0 if there is neither. */

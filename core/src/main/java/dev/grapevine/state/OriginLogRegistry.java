@@ -1,10 +1,11 @@
 package dev.grapevine.state;
 
+import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,17 +26,49 @@ final class OriginLogRegistry {
     private static final long ARCHIVE_DELAY_NANOS =
             60_000_000_000L; // by then, all members have pruned the origin from their vectors
     private static final int MAX_ARCHIVED = 500;
+    static final int MAX_BUCKETS = 256;
 
     private record ArchivedLog(long complete, long collected) {}
 
-    private final Map<Origin, OriginLog> logs = new LinkedHashMap<>();
-    private final Map<Long, OriginLog> byHash = new HashMap<>(); // never iterated
+    private final long hashSecret;
+    // The key is an Origin or its hash.
+    private final RowTable<Object, OriginLog> logs = new RowTable<>() {
+        @Override
+        boolean hasKey(OriginLog log, Object key) {
+            return key instanceof Long originHash ? log.origin.hash() == originHash : log.origin.equals(key);
+        }
+
+        @Override
+        int hashOfKeyIn(OriginLog log) {
+            return tableHash(log.origin.hash());
+        }
+    };
+    private final Map<Origin, Long> retiredSinceNanos = new HashMap<>(); // never iterated
+    private final Set<OriginLog> holding = new LinkedHashSet<>(); // logs that may have held keys
     private final LinkedHashMap<Long, ArchivedLog> archive = new LinkedHashMap<>(); // by hash, oldest first
     private Predicate<Origin> hasEnded = origin -> false;
     private Consumer<OriginLog> onChanged = log -> {};
     private Consumer<Origin> onDropped = origin -> {};
     private long hash;
+    private int[] bucketHashes = {}; // MAX_BUCKETS once there are updates
     private int activeCount;
+
+    /** Creates an empty registry. The secret protects against hash flooding, and affects no result or order. */
+    OriginLogRegistry(long hashSecret) {
+        this.hashSecret = hashSecret;
+    }
+
+    private int tableHash(long originHash) {
+        return (int) Hash.mix(originHash ^ hashSecret);
+    }
+
+    private @Nullable OriginLog current(Origin origin) {
+        return logs.get(tableHash(origin.hash()), origin);
+    }
+
+    private @Nullable OriginLog current(long originHash) {
+        return logs.get(tableHash(originHash), originHash);
+    }
 
     /** Registers listeners for changed logs and for origins that are dropped entirely. */
     void setListeners(Consumer<OriginLog> onChanged, Consumer<Origin> onDropped) {
@@ -45,49 +78,44 @@ final class OriginLogRegistry {
 
     /** Returns the log of an origin, created if there is none. */
     OriginLog of(Origin origin) {
-        OriginLog log = logs.get(origin);
+        OriginLog log = current(origin);
         if (log != null) return log;
         log = get(origin); // reactivates an archived log
         if (log == null) log = new OriginLog(origin);
-        logs.put(origin, log);
-        byHash.put(origin.hash(), log);
+        logs.add(tableHash(origin.hash()), log);
         log.ended = hasEnded.test(origin);
         onLogChanged(log);
         return log;
     }
 
-    /**
-     * Updates which origins have ended, after a membership change.
-     *
-     * @param writers the shared origins of the members' current processes
-     * @return the logs whose process has ended since the last call
-     */
-    List<OriginLog> updateEnded(Collection<Origin> writers, Predicate<Origin> hasEnded) {
+    /** Sets how to tell whether an origin's process has ended. */
+    void setEndedTest(Predicate<Origin> hasEnded) {
         this.hasEnded = hasEnded;
-        for (Origin writer : writers)
-            if (archive.containsKey(writer.hash())) of(writer); // the member returned after a long outage
-        List<OriginLog> ended = new ArrayList<>();
-        for (OriginLog log : logs.values()) {
-            boolean wasEnded = log.ended;
-            log.ended = hasEnded.test(log.origin);
-            if (log.ended == wasEnded) continue;
-            onLogChanged(log);
-            if (log.ended) ended.add(log);
-        }
-        return ended;
+    }
+
+    /** Checks again whether an origin's process has ended. Returns its log if that is news, otherwise null. */
+    @Nullable
+    OriginLog updateEnded(Origin origin) {
+        OriginLog log = current(origin);
+        if (log == null && archive.containsKey(origin.hash()) && !hasEnded.test(origin))
+            of(origin); // the member returned after a long outage
+        if (log == null || log.ended == hasEnded.test(origin)) return null;
+        log.ended = !log.ended;
+        onLogChanged(log);
+        return log.ended ? log : null;
     }
 
     /** Returns the log of an origin, to read only; null if there is none. */
     @Nullable
     OriginLog get(Origin origin) {
-        OriginLog log = logs.get(origin);
+        OriginLog log = current(origin);
         return log == null && origin.shared() ? fromArchive(origin.hash()) : log;
     }
 
     /** Returns the log of an origin, to read only; null if there is none. */
     @Nullable
     OriginLog get(long originHash) {
-        OriginLog log = byHash.get(originHash);
+        OriginLog log = current(originHash);
         return log == null ? fromArchive(originHash) : log;
     }
 
@@ -99,19 +127,25 @@ final class OriginLogRegistry {
         log.markComplete(archived.complete());
         log.collected = archived.collected();
         log.ended = true;
-        log.markStored();
         return log;
     }
 
     /** Returns whether an origin is archived and complete up to {@code version}. */
     boolean isArchived(long originHash, long version) {
-        ArchivedLog archived = byHash.containsKey(originHash) ? null : archive.get(originHash);
+        ArchivedLog archived = current(originHash) != null ? null : archive.get(originHash);
         return archived != null && archived.complete() >= version;
+    }
+
+    /** Keeps a key's update in a log invisible until the bytes of its large value arrive. */
+    void hold(OriginLog log, StateKey key) {
+        log.hold(key);
+        holding.add(log);
     }
 
     /** Releases a key whose large value has arrived or is no longer needed. */
     void release(StateKey key) {
-        for (OriginLog log : logs.values()) if (log.release(key)) onLogChanged(log);
+        for (OriginLog log : holding) if (log.release(key)) onLogChanged(log);
+        holding.removeIf(log -> log.heldKeys().isEmpty());
     }
 
     /** Archives the logs that have been retired for a minute. */
@@ -121,15 +155,16 @@ final class OriginLogRegistry {
 
     /** Archives the logs that have been retired for {@code delayNanos}. */
     void archiveRetired(long nowNanos, long delayNanos) {
-        for (OriginLog log : List.copyOf(logs.values())) {
-            log.retiredSinceNanos = log.isRetired() ? Math.min(log.retiredSinceNanos, nowNanos) : Long.MAX_VALUE;
-            if (log.retiredSinceNanos > nowNanos - delayNanos) continue;
+        for (OriginLog log : all()) {
+            if (!log.isRetired()) retiredSinceNanos.remove(log.origin);
+            if (!log.isRetired() || retiredSinceNanos.merge(log.origin, nowNanos, Math::min) > nowNanos - delayNanos)
+                continue;
             remove(log.origin);
             if (log.maxVersion == 0) onDropped.accept(log.origin);
             else archive.put(log.origin.hash(), new ArchivedLog(log.complete, log.collected));
             if (archive.size() <= MAX_ARCHIVED) continue;
             long oldest = archive.pollFirstEntry().getKey();
-            if (!byHash.containsKey(oldest)) onDropped.accept(Origin.writer(oldest));
+            if (current(oldest) == null) onDropped.accept(Origin.writer(oldest));
         }
     }
 
@@ -139,41 +174,46 @@ final class OriginLogRegistry {
      */
     VersionVector ages(long nowNanos) {
         Map<Origin, Long> ages = new TreeMap<>();
-        for (OriginLog log : logs.values())
-            if (log.isRetired()) ages.put(log.origin, 1 + Math.max(0, nowNanos - log.retiredSinceNanos) / 1_000_000);
+        for (OriginLog log : all())
+            if (log.isRetired())
+                ages.put(
+                        log.origin,
+                        1 + Math.max(0, nowNanos - retiredSinceNanos.getOrDefault(log.origin, nowNanos)) / 1_000_000);
         return VersionVector.of(ages);
     }
 
     /** Adopts another node's {@link #ages}. */
     void adoptAges(VersionVector ages, long nowNanos) {
         for (int i = 0; i < ages.size(); i++) {
-            OriginLog log = logs.get(ages.origin(i));
+            OriginLog log = current(ages.origin(i));
             long sinceNanos = nowNanos - Math.min(ages.version(i), ARCHIVE_DELAY_NANOS / 1_000_000) * 1_000_000;
-            if (log != null) log.retiredSinceNanos = Math.min(log.retiredSinceNanos, sinceNanos);
+            if (log != null) retiredSinceNanos.merge(log.origin, sinceNanos, Math::min);
         }
     }
 
     boolean hasEnded(Origin origin) {
-        OriginLog log = logs.get(origin);
+        OriginLog log = current(origin);
         return log != null && log.ended;
     }
 
-    /** Returns all logs in the order of their creation. */
-    Collection<OriginLog> all() {
-        return Collections.unmodifiableCollection(logs.values());
+    /** Returns a new list of all logs, in an order that depends only on the registry's history. */
+    List<OriginLog> all() {
+        List<OriginLog> all = new ArrayList<>(activeCount);
+        logs.forEach(all::add);
+        return all;
     }
 
     /** Returns all logs, archived ones first; read-only. */
     List<OriginLog> allIncludingArchived() {
         List<OriginLog> all = new ArrayList<>();
         for (long originHash : archive.keySet())
-            if (!byHash.containsKey(originHash)) all.add(Objects.requireNonNull(fromArchive(originHash)));
-        all.addAll(logs.values());
+            if (current(originHash) == null) all.add(Objects.requireNonNull(fromArchive(originHash)));
+        all.addAll(all());
         return all;
     }
 
-    Set<Origin> origins() {
-        return Collections.unmodifiableSet(logs.keySet());
+    List<Origin> origins() {
+        return all().stream().map(log -> log.origin).toList();
     }
 
     /** Returns the number of logs that have anything to offer to peers. */
@@ -186,24 +226,55 @@ final class OriginLogRegistry {
         return hash;
     }
 
-    /** Updates the hash after a log changed. */
+    /** Returns one hash per {@linkplain #bucket bucket}; {@code count} is a power of two up to {@link #MAX_BUCKETS}. */
+    int[] bucketHashes(int count) {
+        if (count == 1) return new int[] {Scuttlebutt.fold(hash)};
+        int[] hashes = new int[count];
+        for (int i = 0; i < bucketHashes.length; i++) hashes[i * count / MAX_BUCKETS] ^= bucketHashes[i];
+        return hashes;
+    }
+
+    /** Returns the logs with anything to offer that are in these of {@code count} buckets. */
+    List<OriginLog> activeIn(List<Integer> buckets, int count) {
+        List<OriginLog> found = new ArrayList<>();
+        BitSet selected = new BitSet();
+        buckets.forEach(selected::set);
+        if (!selected.isEmpty())
+            logs.forEach(log -> {
+                if (selected.get(bucket(log, count)) && log.isActive()) found.add(log);
+            });
+        return found;
+    }
+
+    /** Returns which of {@code count} buckets a log is in: the leading bits of its origin's hash. */
+    static int bucket(OriginLog log, int count) {
+        return count == 1 ? 0 : (int) (log.origin.hash() >>> 64 - Integer.numberOfTrailingZeros(count));
+    }
+
+    /** Updates the hashes after a log changed. */
     void onLogChanged(OriginLog log) {
-        if (log.lastDigest != 0) activeCount--;
-        hash ^= log.lastDigest;
-        log.lastDigest = log.digest();
-        hash ^= log.lastDigest;
-        if (log.lastDigest != 0) activeCount++;
+        setDigest(log, log.digest());
         onChanged.accept(log);
+    }
+
+    private void setDigest(OriginLog log, long digest) {
+        if (digest == log.lastDigest) return;
+        if (bucketHashes.length == 0) bucketHashes = new int[MAX_BUCKETS];
+        activeCount += (digest == 0 ? 0 : 1) - (log.lastDigest == 0 ? 0 : 1);
+        hash ^= log.lastDigest ^ digest;
+        bucketHashes[bucket(log, MAX_BUCKETS)] ^= Scuttlebutt.fold(log.lastDigest ^ digest);
+        log.lastDigest = digest;
     }
 
     /** Removes a log and returns it; null if there is none. */
     @Nullable
     OriginLog remove(Origin origin) {
-        OriginLog log = logs.remove(origin);
+        OriginLog log = current(origin);
         if (log == null) return null;
-        byHash.remove(origin.hash());
-        if (log.lastDigest != 0) activeCount--;
-        hash ^= log.lastDigest;
+        logs.remove(tableHash(origin.hash()), logs.find(tableHash(origin.hash()), origin));
+        holding.remove(log);
+        retiredSinceNanos.remove(origin);
+        setDigest(log, 0);
         return log;
     }
 
@@ -214,7 +285,7 @@ final class OriginLogRegistry {
     VersionVector vector(Set<Long> referenced, ToLongFunction<OriginLog> version) {
         Map<Origin, Long> versions = new TreeMap<>();
         for (OriginLog log : allIncludingArchived()) {
-            boolean isNeeded = logs.containsKey(log.origin) || referenced.contains(log.origin.hash());
+            boolean isNeeded = current(log.origin) != null || referenced.contains(log.origin.hash());
             if (isNeeded && version.applyAsLong(log) > 0) versions.put(log.origin, version.applyAsLong(log));
         }
         return VersionVector.of(versions);

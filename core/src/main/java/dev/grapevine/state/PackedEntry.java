@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Packs an entry and its key's name into one array, which takes a quarter of the memory of their objects. The format
- * exists only in memory, so nothing is validated. Run ids and timestamps take eight bytes; other numbers are varints.
+ * exists only in memory, so nothing is validated. Run ids take eight bytes; other numbers are varints.
  * <ol>
  * <li>The name: its size in two bytes, with {@link #WIDE} if it is UTF-16 instead of Latin-1, and its characters.
  * <li>The value of the {@linkplain Entry#latest latest} sibling, which is all that most reads need. A value is its size
@@ -70,7 +70,7 @@ final class PackedEntry {
             Sibling sibling = siblings.get(i);
             out.writeVarint(vector.indexOf(sibling.origin()));
             out.writeVarint(sibling.version());
-            out.writeLong(sibling.timestamp());
+            out.writeVarint(sibling.timestamp());
             if (i != latest) out.writeValue(sibling.value());
         }
         if (hasDeadline) for (Sibling sibling : siblings) out.writeVarint(sibling.deadlineMillis());
@@ -128,7 +128,10 @@ final class PackedEntry {
         int latest = in.readInt();
         for (int i = 0; i < siblings.length; i++)
             siblings[i] = new Sibling(
-                    origins[in.readInt()], in.readVarint(), in.readLong(), i == latest ? latestValue : in.readValue());
+                    origins[in.readInt()],
+                    in.readVarint(),
+                    in.readVarint(),
+                    i == latest ? latestValue : in.readValue());
         for (int i = 0; in.position < packed.length; i++) {
             Sibling read = siblings[i];
             siblings[i] =

@@ -4,23 +4,25 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberSnapshot;
+import dev.grapevine.protocol.MemberSnapshot.Change;
+import dev.grapevine.protocol.SortedList;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The member list as replicated state sees it, and which origins belong to running processes. */
 final class ReplicaMembers {
     private static final long SETTLE_NANOS = 20_000_000_000L;
 
-    private final TreeMap<String, Member> byName = new TreeMap<>();
-    private final Set<Origin> writers = new LinkedHashSet<>(); // shared origins of the members' current processes
+    private final SortedList<Member> byName = new SortedList<>(Comparator.comparing(Member::name));
+    private final SortedList<Member> live = new SortedList<>(Comparator.comparing(Member::name));
+    private final SortedList<Member> byWriter = new SortedList<>(Comparator.comparingLong(ReplicaMembers::writerHash));
     private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
-    private boolean allLive = true;
+    private long liveHash;
+    private int suspects;
     private int size; // the members that count for a quorum; 0 until it is needed
     private int peakLive; // the most members that were live at once, less those that have left since
     private int lastLive;
@@ -30,30 +32,47 @@ final class ReplicaMembers {
         return latest == snapshot;
     }
 
-    /**
-     * Updates the list. This node, {@code self}, counts as live even while it is leaving.
-     *
-     * @return the peers that have joined, restarted or returned
-     */
-    List<Address> update(MemberSnapshot latest, Member self) {
-        List<Address> arrivals = new ArrayList<>();
-        for (Member member : latest.members()) {
-            Member before = byName.get(member.name());
-            boolean isNew = before == null || !before.isLive() || before.generation() != member.generation();
-            if (isNew && member.isLive() && !member.name().equals(self.name())) arrivals.add(member.address());
-        }
+    /** Updates the list and returns what changed. This node, {@code self}, counts as live even while it is leaving. */
+    List<Change> update(MemberSnapshot latest, Member self) {
+        List<Change> changes = new ArrayList<>(latest.changesSince(snapshot));
         snapshot = latest;
-        byName.clear();
-        for (Member member : latest.members()) byName.put(member.name(), member);
-        byName.put(self.name(), self.isLive() ? self : self.withStatus(Status.ALIVE, self.incarnation()));
-        writers.clear();
-        allLive = true;
-        for (Member member : byName.values()) {
-            writers.add(new Origin(member.name(), member.generation(), true));
-            allLive &= member.isLive();
+        changes.removeIf(change -> hasName(change.before(), self.name()) || hasName(change.after(), self.name()));
+        Member selfBefore = get(self.name());
+        Member selfAfter = self.isLive() ? self : self.withStatus(Status.ALIVE, self.incarnation());
+        if (!selfAfter.equals(selfBefore)) changes.add(new Change(selfBefore, selfAfter));
+        for (Change change : changes) {
+            if (change.before() != null) remove(change.before());
+            if (change.after() != null) add(change.after());
         }
-        size = 0;
-        return arrivals;
+        if (!changes.isEmpty()) size = 0;
+        return changes;
+    }
+
+    private static boolean hasName(@Nullable Member member, String name) {
+        return member != null && member.name().equals(name);
+    }
+
+    private void add(Member member) {
+        byName.add(member);
+        byWriter.add(member);
+        if (member.isLive()) live.add(member);
+        count(member, 1);
+    }
+
+    private void remove(Member member) {
+        byName.remove(member);
+        byWriter.remove(member);
+        if (member.isLive()) live.remove(member);
+        count(member, -1);
+    }
+
+    private void count(Member member, int sign) {
+        if (member.isLive()) liveHash += sign * writerHash(member);
+        if (member.status() == Status.SUSPECT) suspects += sign;
+    }
+
+    private static long writerHash(Member member) {
+        return Origin.hash(member.name(), member.generation(), true);
     }
 
     /** Tracks the number of live members. Unlike {@link #update}, this sees every input. */
@@ -74,12 +93,12 @@ final class ReplicaMembers {
     int quorum() {
         if (size == 0) {
             Set<Address> addresses = new HashSet<>();
-            for (Member member : byName.values()) {
+            for (Member member : byName.asList()) {
                 if (!member.isLive()) continue;
                 addresses.add(member.address());
                 size++;
             }
-            for (Member member : byName.values()) if (addresses.add(member.address())) size++;
+            for (Member member : byName.asList()) if (addresses.add(member.address())) size++;
         }
         return size / 2 + 1;
     }
@@ -89,42 +108,63 @@ final class ReplicaMembers {
      * members stop counting as others take their places, so unlike quorums two such sets need not intersect.
      */
     int minLive() {
-        return Math.min(quorum(), Math.max(2, peakLive / 2 + 1));
+        int majority = Math.max(2, peakLive / 2 + 1);
+        // A quorum is at least a majority of the live members, and takes long to count.
+        return majority <= live.asList().size() / 2 + 1 ? majority : Math.min(quorum(), majority);
     }
 
     /** Returns the names of the failed members whose address no live member has taken. */
     List<String> unreachable() {
         Set<Address> inUse = new HashSet<>();
-        for (Member member : byName.values()) if (member.isLive()) inUse.add(member.address());
-        return byName.values().stream()
+        for (Member member : byName.asList()) if (member.isLive()) inUse.add(member.address());
+        return byName.asList().stream()
                 .filter(member -> !inUse.contains(member.address()))
                 .map(Member::name)
                 .toList();
     }
 
     /** Returns all members, failed ones included, ascending by name. */
-    Collection<Member> all() {
-        return byName.values();
+    List<Member> all() {
+        return byName.asList();
+    }
+
+    /** Returns the number of members that are live and not suspect. */
+    int aliveCount() {
+        return live.asList().size() - suspects;
+    }
+
+    /** Returns a hash of the names and generations of the live members. */
+    long liveHash() {
+        return liveHash;
+    }
+
+    /** Returns a copy of the live members; {@code self} is this node's name. */
+    LiveView liveView(String self) {
+        return new LiveView(
+                live.asList(), live.lowerBound(member -> member.name().compareTo(self)), liveHash);
     }
 
     @Nullable
     Member get(String name) {
-        return byName.get(name);
+        int index = byName.indexOf(member -> member.name().compareTo(name));
+        return index < 0 ? null : byName.asList().get(index);
     }
 
-    /** Returns the shared origins of the members' current processes. */
-    Set<Origin> writers() {
-        return writers;
+    /** Returns the member whose current process has this shared origin; null if there is none. */
+    @Nullable
+    Member writer(Origin shared) {
+        int index = byWriter.indexOf(member -> Long.compare(writerHash(member), shared.hash()));
+        return index < 0 ? null : byWriter.asList().get(index);
     }
 
     /** Returns whether all members are live, so that no unreachable node can hold other state. */
     boolean allLive() {
-        return allLive;
+        return live.asList().size() == byName.asList().size();
     }
 
     /** Returns whether no live member has a name before this one. That member does what only one should do. */
     boolean isFirstLive(String name) {
-        return byName.headMap(name).values().stream().noneMatch(Member::isLive);
+        return live.lowerBound(member -> member.name().compareTo(name)) == 0;
     }
 
     /** Returns the addresses of the live members, excluding this node. */
@@ -135,8 +175,14 @@ final class ReplicaMembers {
     /** Returns whether the origin is shared, or is the node state of a member's current process. */
     boolean accepts(Origin origin) {
         if (origin.shared()) return true;
-        Member member = byName.get(origin.node());
+        Member member = get(origin.node());
         return member != null && member.generation() == origin.runId();
+    }
+
+    /** Returns an equal origin whose name is the member's string, so that a node keeps each name only once. */
+    Origin withSharedName(Origin origin) {
+        Member member = origin.shared() ? null : get(origin.node());
+        return member == null ? origin : new Origin(member.name(), origin.runId(), false);
     }
 
     /**
@@ -144,8 +190,8 @@ final class ReplicaMembers {
      * return.
      */
     boolean hasEnded(Origin origin) {
-        if (origin.shared()) return !writers.contains(origin);
-        Member member = byName.get(origin.node());
+        if (origin.shared()) return writer(origin) == null;
+        Member member = get(origin.node());
         return member == null || member.generation() > origin.runId();
     }
 }

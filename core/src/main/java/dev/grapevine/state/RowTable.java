@@ -3,7 +3,7 @@ package dev.grapevine.state;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
-import java.util.function.BiPredicate;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The layout is that of Python's dict: a dense array of rows, and an index with linear probing whose slots hold a
  * hash and a row number. So the order of iteration does not depend on hashes, other indexes can refer to a row by
- * number, and growing touches no row.
+ * number, and growing touches no row. A table of a few rows, such as the state of a typical node, has no index.
  *
  * <p><b>Safe publication.</b> Rows and slots are stored and loaded as volatile variables, and a row is stored before its
  * slot. A new array is filled before it is assigned to its volatile field, and the old one is never written again. So
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param <K> type of the keys
  * @param <R> type of the rows, which must be immutable or safe for concurrent readers
  */
-final class RowTable<K, R> {
+abstract class RowTable<K, R> {
     static final int NONE = -1;
 
     private static final VarHandle ROWS = MethodHandles.arrayElementVarHandle(Object[].class);
@@ -34,9 +34,11 @@ final class RowTable<K, R> {
     private static final long REMOVED = 1L << 32; // like FREE, it has the number NONE
     private static final int[] NO_NUMBERS = {};
 
-    private final BiPredicate<R, K> hasKey;
+    private static final long[] NO_INDEX = {};
+    private static final int MAX_ROWS_WITHOUT_INDEX = 7;
+
     private volatile @Nullable Object[] rows = new Object[1];
-    private volatile long[] slots = new long[2]; // the hash in the upper half, the number plus one in the lower
+    private volatile long[] slots = NO_INDEX; // the hash in the upper half, the number plus one in the lower
 
     // Only the writer uses these.
     private int size;
@@ -44,9 +46,11 @@ final class RowTable<K, R> {
     private int[] freeNumbers = NO_NUMBERS;
     private int freeCount;
 
-    RowTable(BiPredicate<R, K> hasKey) {
-        this.hasKey = hasKey;
-    }
+    /** Returns whether a row has this key. Any thread may call it. */
+    abstract boolean hasKey(R row, K key);
+
+    /** Returns the hash of a row's key. */
+    abstract int hashOfKeyIn(R row);
 
     // ---- any thread ----
 
@@ -54,6 +58,14 @@ final class RowTable<K, R> {
     @Nullable
     R get(int hash, K key) {
         long[] index = slots;
+        if (index.length == 0) {
+            @Nullable Object[] all = rows;
+            for (int number = 0; number < all.length; number++) {
+                R row = row(all, number);
+                if (row != null && hasKey(row, key)) return row;
+            }
+            return null;
+        }
         for (int at = home(hash, index); ; at = next(at, index)) {
             long slot = (long) SLOTS.getVolatile(index, at);
             if (slot == FREE) return null;
@@ -64,7 +76,7 @@ final class RowTable<K, R> {
 
     private @Nullable R match(long slot, int hash, K key) {
         R row = hashOf(slot) != hash || slot == REMOVED ? null : row(numberOf(slot));
-        return row != null && hasKey.test(row, key) ? row : null;
+        return row != null && hasKey(row, key) ? row : null;
     }
 
     /** Returns the row with a number that {@link #add} returned; null if it was removed. */
@@ -96,6 +108,13 @@ final class RowTable<K, R> {
     /** Returns the number of the row with this key, or {@link #NONE}. */
     int find(int hash, K key) {
         long[] index = slots;
+        if (index.length == 0) {
+            for (int number = 0; number < rows.length; number++) {
+                R row = row(number);
+                if (row != null && hasKey(row, key)) return number;
+            }
+            return NONE;
+        }
         for (int at = home(hash, index); index[at] != FREE; at = next(at, index))
             if (match(index[at], hash, key) != null) return numberOf(index[at]);
         return NONE;
@@ -103,11 +122,11 @@ final class RowTable<K, R> {
 
     /** Adds a row whose key is not in the table, and returns its number. */
     int add(int hash, R row) {
-        if (usedSlots >= slots.length * 3L / 4) rebuildIndex();
+        if (slots.length == 0 ? size == MAX_ROWS_WITHOUT_INDEX : usedSlots >= slots.length * 3L / 4) rebuildIndex();
         int number = freeCount > 0 ? freeNumbers[--freeCount] : size;
         if (number == rows.length) rows = Arrays.copyOf(rows, number + number / 2 + 1);
         set(number, row);
-        SLOTS.setVolatile(slots, freeSlot(hash, slots), slot(hash, number));
+        if (slots.length > 0) SLOTS.setVolatile(slots, freeSlot(hash, slots), slot(hash, number));
         usedSlots++;
         size++;
         return number;
@@ -121,9 +140,11 @@ final class RowTable<K, R> {
     /** Removes a row, which must have been added with this hash. */
     void remove(int hash, int number) {
         long[] index = slots;
-        int at = home(hash, index);
-        while (index[at] != slot(hash, number)) at = next(at, index);
-        SLOTS.setVolatile(index, at, REMOVED);
+        if (index.length > 0) {
+            int at = home(hash, index);
+            while (index[at] != slot(hash, number)) at = next(at, index);
+            SLOTS.setVolatile(index, at, REMOVED);
+        }
         ROWS.setVolatile(rows, number, null);
         if (freeCount == freeNumbers.length) freeNumbers = Arrays.copyOf(freeNumbers, 2 * freeCount + 1);
         freeNumbers[freeCount++] = number;
@@ -134,6 +155,10 @@ final class RowTable<K, R> {
     private void rebuildIndex() {
         long[] rebuilt = new long[2 * (size + 1)];
         for (long slot : slots) if (numberOf(slot) != NONE) rebuilt[freeSlot(hashOf(slot), rebuilt)] = slot;
+        for (int number = 0; slots.length == 0 && number < size; number++) { // the first index: no number is free
+            int hash = hashOfKeyIn(Objects.requireNonNull(row(number)));
+            rebuilt[freeSlot(hash, rebuilt)] = slot(hash, number);
+        }
         slots = rebuilt;
         usedSlots = size;
     }

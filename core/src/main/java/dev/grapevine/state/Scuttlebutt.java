@@ -10,9 +10,7 @@ import dev.grapevine.state.StateMessage.Summary;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,11 +26,15 @@ import org.jspecify.annotations.Nullable;
 final class Scuttlebutt {
     private static final int VERSION_ENTRY_BYTES = 11;
     private static final int HEADER_BYTES = 48;
+    private static final int MAX_RECENT = 128; // about what a datagram holds
+    // So that one exchange costs little however many origins differ, and a new node loads from many peers.
+    private static final int MAX_LISTED_BUCKETS = 16;
     private static final int MAX_TRACKED_REQUESTS = 100_000;
 
     private final StateReplica replica;
     private final OriginLogRegistry logs;
-    private final Map<Long, Long> requestedUntilNanos = new HashMap<>(); // by origin hash; never iterated
+    private final LinkedHashSet<OriginLog> latestChanged = new LinkedHashSet<>(); // newest first
+    private Map<Long, Long> requestedUntilNanos = new HashMap<>(); // by origin hash; never iterated
     private long nextDigestNanos = Long.MIN_VALUE; // while the budget is low, no digests are sent before this time
     private int unresolvedMismatches;
 
@@ -45,35 +47,29 @@ final class Scuttlebutt {
 
     /** Begins an exchange. */
     void begin(Address to) {
-        long sinceNanos = replica.nowNanos - 4 * replica.settings.intervalNanos();
         List<OriginLog> recent = new ArrayList<>();
-        for (OriginLog log : logs.all()) if (log.isActive() && log.changedNanos >= sinceNanos) recent.add(log);
-        recent.sort(Comparator.comparingLong(log -> -log.changedNanos));
-        replica.send(to, new Summary(hashes(1), replica.contentDigest(), versions(recent)));
+        for (OriginLog log : latestChanged) {
+            if (log.changedNanos < recentSinceNanos()) break;
+            if (log.lastDigest != 0) recent.add(log);
+        }
+        replica.send(to, new Summary(logs.bucketHashes(1), replica.contentDigest(), versions(recent)));
+    }
+
+    private long recentSinceNanos() {
+        return replica.nowNanos - 4 * replica.settings.intervalNanos();
     }
 
     /** Sends a peer bucket hashes over all origins. */
     private void compareAll(Address peer) {
-        replica.send(peer, new Summary(hashes(bucketCount()), 0, List.of()));
+        replica.send(peer, new Summary(logs.bucketHashes(bucketCount()), 0, List.of()));
     }
 
     private int bucketCount() {
-        return Math.clamp(Integer.highestOneBit(Math.max(1, logs.activeCount() / 4)), 1, 256);
-    }
-
-    private int[] hashes(int count) {
-        if (count == 1) return new int[] {replica.digest()};
-        int[] hashes = new int[count];
-        for (OriginLog log : logs.all()) hashes[bucket(log, count)] ^= fold(log.digest());
-        return hashes;
+        return Math.clamp(Integer.highestOneBit(Math.max(1, logs.activeCount() / 4)), 1, OriginLogRegistry.MAX_BUCKETS);
     }
 
     static int fold(long hash) {
         return (int) (hash ^ hash >>> 32);
-    }
-
-    private static int bucket(OriginLog log, int count) {
-        return count == 1 ? 0 : (int) (log.origin.hash() >>> 64 - Integer.numberOfTrailingZeros(count));
     }
 
     /** Returns as many version entries as fit in a datagram. */
@@ -90,7 +86,7 @@ final class Scuttlebutt {
 
     void onMessage(Address from, Summary summary) {
         int[] remote = summary.hashes();
-        int[] local = hashes(remote.length);
+        int[] local = logs.bucketHashes(remote.length);
         if (Arrays.equals(local, remote)) {
             // Same versions but different values: one of the two accepted a corrupt or forged message.
             boolean differs = summary.content() != 0
@@ -122,6 +118,7 @@ final class Scuttlebutt {
     private void sendDigests(Address to, int[] local, int[] remote) {
         List<Integer> listed = new ArrayList<>();
         for (int i = 0; i < local.length; i++) if (local[i] != remote[i]) listed.add(i);
+        while (listed.size() > MAX_LISTED_BUCKETS) listed.remove(replica.random.nextInt(listed.size()));
         // Digests must not starve deltas. When the budget is low, send a small random subset.
         long minBytes = Math.min(replica.datagramBytes, (long) replica.gossipBudget.capacity() / 2);
         if (replica.gossipBudget.available(replica.nowNanos) < minBytes) {
@@ -131,30 +128,26 @@ final class Scuttlebutt {
             long limit = Math.max(1, entries * local.length / Math.max(1, logs.activeCount()));
             while (listed.size() > limit) listed.remove(replica.random.nextInt(listed.size()));
         }
-        Set<Integer> listedBuckets = new HashSet<>(listed);
         List<OriginVersion> entries = new ArrayList<>();
-        for (OriginLog log : logs.all())
-            if (log.isActive() && listedBuckets.contains(bucket(log, local.length))) entries.add(versionOf(log));
+        for (OriginLog log : logs.activeIn(listed, local.length)) entries.add(versionOf(log));
         replica.send(to, new Digests(local.length, listed, entries));
     }
 
     /** Sends the versions of some origins, so that the peer can request what it lacks. */
     void sendDigest(Address to, Collection<Long> origins) {
-        replica.send(to, new Digests(0, List.of(), versions(logsOf(origins))));
+        replica.send(to, new Digests(0, List.of(), versionsOf(origins)));
     }
 
     /** Invites a peer to pull these origins. */
     void offer(Address to, Collection<Long> origins, boolean isStream) {
-        replica.send(
-                to,
-                new Offer(logsOf(origins).stream().map(Scuttlebutt::versionOf).toList(), isStream));
+        replica.send(to, new Offer(versionsOf(origins), isStream));
     }
 
-    private List<OriginLog> logsOf(Collection<Long> origins) {
-        List<OriginLog> found = new ArrayList<>();
+    private List<OriginVersion> versionsOf(Collection<Long> origins) {
+        List<OriginVersion> found = new ArrayList<>();
         for (long origin : origins) {
             OriginLog log = logs.get(origin);
-            if (log != null) found.add(log);
+            if (log != null) found.add(versionOf(log));
         }
         return found;
     }
@@ -189,7 +182,10 @@ final class Scuttlebutt {
             if (hasNews(entry, log) && mayRequest(entry.origin()))
                 requests.add(new OriginVersion(entry.origin(), local, 0));
         }
-        if (!requests.isEmpty()) replica.send(from, new Request(requests));
+        if (!requests.isEmpty()) {
+            replica.send(from, new Request(requests));
+            replica.continueExchanges(false); // the request or its reply may be lost
+        }
         // The peer lists archived origins, so it missed collected tombstones during an outage.
         if (!archived.isEmpty()) replica.send(from, new Delta(archived, false));
     }
@@ -215,9 +211,7 @@ final class Scuttlebutt {
         if (replica.reconciliation.isPullingFrom(to)) return;
         Map<Long, Long> offers = new LinkedHashMap<>();
         Set<Long> ended = new LinkedHashSet<>();
-        Set<Integer> listedBuckets = new HashSet<>(listed);
-        for (OriginLog log : logs.all()) {
-            if (listedBuckets.isEmpty() || !log.isActive() || !listedBuckets.contains(bucket(log, buckets))) continue;
+        for (OriginLog log : logs.activeIn(listed, buckets)) {
             if (log.ended) ended.add(log.origin.hash());
             else offers.put(log.origin.hash(), 0L);
         }
@@ -244,9 +238,13 @@ final class Scuttlebutt {
         return true;
     }
 
-    /** Allows the next request for an origin whose updates have arrived. */
-    void onUpdatesArrived(Origin origin) {
-        requestedUntilNanos.remove(origin.hash());
+    /** Notes that a log has new updates: summaries list it for a while, and the next request for it may go out. */
+    void onAdvanced(OriginLog log) {
+        log.changedNanos = replica.nowNanos;
+        latestChanged.addFirst(log);
+        while (latestChanged.size() > MAX_RECENT || latestChanged.getLast().changedNanos < recentSinceNanos())
+            latestChanged.removeLast();
+        requestedUntilNanos.remove(log.origin.hash());
     }
 
     /** Stops requesting the node state of a non-member until membership changes. */
@@ -259,6 +257,6 @@ final class Scuttlebutt {
     }
 
     void onMembersChanged() {
-        requestedUntilNanos.clear();
+        requestedUntilNanos = new HashMap<>(); // clear() would keep the capacity of a catch-up
     }
 }

@@ -2,13 +2,11 @@ package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Convergence;
-import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.TimedOut;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -43,7 +41,7 @@ final class StabilityTracker {
     private final Deque<UnreplicatedWrite> unreplicated =
             new ArrayDeque<>(); // local writes that some member may lack, oldest first
     private final List<Origin> origins = new ArrayList<>(); // all origins of this node's process
-    private LiveView view;
+    private LiveView view = LiveView.EMPTY;
     private long trackUntilNanos = Long.MIN_VALUE;
     private long trackSinceNanos;
     private long nextTimeoutNanos = Long.MAX_VALUE;
@@ -102,7 +100,6 @@ final class StabilityTracker {
     StabilityTracker(StateReplica replica) {
         this.replica = replica;
         store = replica.store;
-        view = new LiveView(List.of(), replica.nodeStateOrigin.node());
         origins.add(replica.nodeStateOrigin);
         origins.add(replica.sharedOrigin);
     }
@@ -417,15 +414,13 @@ final class StabilityTracker {
         completeWaits();
     }
 
-    /** Switches to a new view; {@code members} are ascending by name. */
-    void onMembersChanged(Collection<Member> members) {
+    /** Switches to the current live members; {@code hasArrivals} if some of them were not in the last view. */
+    void onMembersChanged(boolean hasArrivals) {
+        if (replica.members.liveHash() == view.hash()) return;
         LiveView before = view;
-        LiveView updated = new LiveView(members, replica.nodeStateOrigin.node());
-        if (updated.hash() == before.hash()) return;
+        LiveView updated = replica.members.liveView(replica.nodeStateOrigin.node());
         view = updated;
-        BitSet everyone = new BitSet();
-        everyone.set(0, before.size());
-        if (!updated.isFull(updated.remap(before, everyone))) trackWritesForArrivals();
+        if (hasArrivals) trackWritesForArrivals();
         // Their owners repeat them for the new view.
         watches.values().removeIf(watch -> !watch.isLocal() || watch.agreement != 0);
         for (Watch watch : watches.values()) {

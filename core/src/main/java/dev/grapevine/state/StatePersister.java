@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.transfer.ContentId;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,7 +19,17 @@ import org.jspecify.annotations.Nullable;
  * not depend on the size of the state, because each origin's progress and each large value is a separate record.
  */
 final class StatePersister {
+    /** An origin's progress as the disk has it. */
+    private record Stored(long complete, long collected) {
+        static final Stored NONE = new Stored(0, 0);
+
+        static Stored of(OriginLog log) {
+            return new Stored(log.complete, log.collected);
+        }
+    }
+
     private final StateStore store;
+    private final Map<Origin, Stored> stored = new HashMap<>(); // never iterated
     private final String self;
     private final TreeSet<StateKey> changed = new TreeSet<>();
     private final Set<StateKey> hadDeadline = new HashSet<>(); // changed node state; never iterated
@@ -61,9 +72,9 @@ final class StatePersister {
         changedContents.addAll(store.largeValues.ids());
         for (Origin origin : loader.origins()) {
             OriginLog log = store.logs.of(origin);
-            if (loader.isIntact()) log.markStored();
+            if (loader.isIntact()) stored.put(origin, Stored.of(log));
             else {
-                log.storedComplete = -1; // the persisted progress is too high
+                stored.put(origin, new Stored(-1, 0)); // the persisted progress is too high
                 store.logs.onLogChanged(log);
             }
         }
@@ -91,15 +102,17 @@ final class StatePersister {
         }
         hadDeadline.clear();
         dirtyLogs.removeIf(log -> {
-            if (!log.origin.shared() || log.isStored()) return true;
+            Stored before = stored.getOrDefault(log.origin, Stored.NONE);
+            if (!log.origin.shared() || before.equals(Stored.of(log))) return true;
             // The disk keeps the unpruned vectors until one of their entries changes.
-            if (log.storedComplete == log.complete && changed.isEmpty()) return false;
-            log.markStored();
+            if (before.complete == log.complete && changed.isEmpty()) return false;
+            stored.put(log.origin, Stored.of(log));
             records.add(new StorageRecord(StorageCodec.key(log.origin), StorageCodec.progress(log)));
             return true;
         });
         changed.clear();
         for (Origin origin : removedOrigins) records.add(new StorageRecord(StorageCodec.key(origin), null));
+        removedOrigins.forEach(stored::remove);
         removedOrigins.clear();
         return records.isEmpty() ? null : new StateEvent.Persist(records);
     }

@@ -8,6 +8,7 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.MemberSnapshot;
+import dev.grapevine.protocol.MemberSnapshot.Change;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
@@ -34,11 +35,14 @@ import dev.grapevine.state.reconcile.ReconcileMessage;
 import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +115,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private List<Effect<StateMessage>> effects = new ArrayList<>();
     private boolean started;
     private final Set<Origin> written = new LinkedHashSet<>(); // by the current input
+    // A log that is known only from other origins' entries has never advanced, so changedNanos says nothing about it.
+    private final Map<OriginLog, Long> stuckSinceNanos = new LinkedHashMap<>();
     private long exchangeUntilNanos;
     private long refutedNanos = Long.MIN_VALUE / 2; // when this node last refuted a forged version
     private long refuteBackoffNanos;
@@ -221,7 +227,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         for (Origin origin : written) {
             OriginLog log = store.logs.get(origin);
             if (log == null) continue;
-            log.changedNanos = nowNanos;
+            scuttlebutt.onAdvanced(log);
             stability.onLocalWrite(origin);
         }
         written.clear();
@@ -330,6 +336,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                     if (nowNanos < exchangeUntilNanos) timers.set(Timer.EXCHANGE, nowNanos + settings.intervalNanos());
                 }
                 case HEARTBEAT -> {
+                    checkAllOrigins();
                     store.logs.archiveRetired(nowNanos);
                     reconcileIfStuck();
                     if (!timers.isSet(Timer.EXCHANGE) && digest() != 0) exchange();
@@ -373,11 +380,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     // Starts a full reconciliation if the rest of a truncated delta does not arrive, for example because its sender
     // died. If no member has the rest, it is lost.
     private void reconcileIfStuck() {
-        for (OriginLog log : store.logs.all())
-            log.stuckSinceNanos = deltas.isStuck(log) ? Math.min(log.stuckSinceNanos, nowNanos) : Long.MAX_VALUE;
-        for (OriginLog log : store.logs.all()) {
-            if (!deltas.isStuck(log)) continue;
-            if (log.ended && lwwTombstones.isGraceOver(Math.max(log.changedNanos, log.stuckSinceNanos))) {
+        List<OriginLog> stuck =
+                store.logs.all().stream().filter(deltas::isStuck).toList();
+        stuckSinceNanos.keySet().retainAll(new HashSet<>(stuck));
+        for (OriginLog log : stuck) stuckSinceNanos.putIfAbsent(log, nowNanos);
+        for (OriginLog log : stuck) {
+            long sinceNanos = Math.max(log.changedNanos, stuckSinceNanos.getOrDefault(log, nowNanos));
+            if (log.ended && lwwTombstones.isGraceOver(sinceNanos)) {
                 log.markComplete(Math.max(log.lastVersion(), log.requiredVersion));
                 store.logs.onLogChanged(log);
                 onRemoteUpdate();
@@ -436,7 +445,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (!started) {
             started = true;
             timers.set(Timer.HEARTBEAT, nowNanos + random.nextLong(settings.heartbeatNanos()) + 1);
+            store.logs.setEndedTest(origin -> origin.shared() && members.hasEnded(origin));
             updateMembers(MemberSnapshot.EMPTY, context.self());
+            checkAllOrigins();
         }
         boolean needsFreshView = switch (input) {
             // With a stale list, the wait could complete with too few replicas.
@@ -458,18 +469,41 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void updateMembers(MemberSnapshot snapshot, Member self) {
         if (self.generation() > nodeStateOrigin.runId()) onNewGeneration(self.generation());
-        List<Address> arrivals = members.update(snapshot, self);
+        List<Change> changed = members.update(snapshot, self);
+        List<Address> arrivals = new ArrayList<>();
+        for (Change change : changed) {
+            Member before = change.before();
+            Member after = change.after();
+            if (after != null && change.isArrival() && !after.name().equals(self.name())) arrivals.add(after.address());
+            if (before != null && change.isDeparture()) expiry.onDeparture(before);
+            if (before != null && after != null && before.generation() == after.generation()) continue;
+            if (before != null) onProcessEnded(before);
+            if (after != null) store.collector.updateEnded(new Origin(after.name(), after.generation(), true));
+        }
         if (!arrivals.isEmpty()) largeValues.onArrivals(arrivals);
         scuttlebutt.onMembersChanged();
-        for (Origin origin : List.copyOf(store.origins())) {
-            if (members.accepts(origin)) continue;
-            changes.flush(origin);
-            restartGrace.start(origin);
-        }
-        store.collector.onMembersChanged(members);
         lwwTombstones.onMembersChanged();
-        stability.onMembersChanged(members.all());
+        stability.onMembersChanged(changed.stream().anyMatch(Change::isArrival));
         stability.collectUpTo(VersionVector.EMPTY);
+    }
+
+    private void onProcessEnded(Member member) {
+        dropUnlessAccepted(new Origin(member.name(), member.generation(), false));
+        store.collector.updateEnded(new Origin(member.name(), member.generation(), true));
+    }
+
+    /** Checks all origins against the member list, which otherwise happens only for members that change. */
+    private void checkAllOrigins() {
+        for (Origin origin : store.origins()) {
+            if (origin.shared()) store.collector.updateEnded(origin);
+            else dropUnlessAccepted(origin);
+        }
+    }
+
+    private void dropUnlessAccepted(Origin nodeState) {
+        if (members.accepts(nodeState) || store.logs.get(nodeState) == null) return;
+        changes.flush(nodeState);
+        restartGrace.start(nodeState);
     }
 
     /**
@@ -602,12 +636,40 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         return store;
     }
 
+    /**
+     * Returns one hash per bucket of origins, equal on nodes with the same updates of those origins.
+     *
+     * @param buckets a power of two up to 256
+     */
+    public int[] bucketHashes(int buckets) {
+        return store.logs.bucketHashes(buckets);
+    }
+
+    /** Returns the number of origins that have updates. */
+    public int activeOrigins() {
+        return store.logs.activeCount();
+    }
+
+    /** Returns the {@link #syncRanges} in the buckets whose {@link #bucketHashes} differ from these. */
+    public List<SequenceRange> rangesThatDiffer(int[] remote) {
+        int[] local = bucketHashes(remote.length);
+        if (Arrays.equals(local, remote)) return List.of();
+        return rangesOf(log -> {
+            int bucket = OriginLogRegistry.bucket(log, local.length);
+            return local[bucket] != remote[bucket];
+        });
+    }
+
     /** Each range ends at a complete version. It starts at the version up to which this node has all bytes. */
     @Override
     public List<SequenceRange> syncRanges() {
+        return rangesOf(log -> true);
+    }
+
+    private List<SequenceRange> rangesOf(Predicate<OriginLog> selected) {
         List<SequenceRange> ranges = new ArrayList<>();
         for (OriginLog log : store.logs.all())
-            if (log.complete > 0 && !log.isRetired())
+            if (selected.test(log) && log.complete > 0 && !log.isRetired())
                 ranges.add(new SequenceRange(log.origin.hash(), store.lostValues.versionWithBytes(log), log.complete));
         return ranges;
     }

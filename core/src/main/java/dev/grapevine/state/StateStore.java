@@ -46,7 +46,7 @@ public final class StateStore {
 
     final VisibleEntries visible;
     final IdMap ids; // the row id of each merged entry, by its id for set reconciliation
-    final OriginLogRegistry logs = new OriginLogRegistry();
+    final OriginLogRegistry logs;
     final LargeValueStore largeValues = new LargeValueStore();
     final TreeMap<StateKey, Entry> pending =
             new TreeMap<>(); // merged, but not visible until the bytes of their large values arrive
@@ -74,6 +74,7 @@ public final class StateStore {
     StateStore(int spareOrigins, long hashSecret) {
         visible = new VisibleEntries(hashSecret, pending::containsKey);
         ids = new IdMap(hashSecret);
+        logs = new OriginLogRegistry(hashSecret);
         collector = new TombstoneCollector(this, spareOrigins);
     }
 
@@ -135,7 +136,7 @@ public final class StateStore {
         return vector.isCoveredBy((origin, version) -> visibleVersion(origin) >= version);
     }
 
-    /** Returns the known origins, in the order in which they became known. */
+    /** Returns a copy of the known origins. */
     public Collection<Origin> origins() {
         return logs.origins();
     }
@@ -347,7 +348,11 @@ public final class StateStore {
             Entry entry = item.entry();
             if (entry != null) {
                 if (entry.context().size() > 1) keysInMessage.add(item.key()); // others are in no later segment
-                merge(item.key(), entry); // even if it was read before: later segments may refer to it
+                // The same key with the log's string, so that the message's need not be kept.
+                StateKey key = item.key().isShared()
+                        ? item.key()
+                        : StateKey.nodeState(log.origin.node(), item.key().name());
+                merge(key, entry); // even if it was read before: later segments may refer to it
             } else if (item.version() > log.maxVersion && !keysInMessage.contains(item.key())) {
                 // The segment that carried this entry was ignored. The entry may have overwritten anything that is
                 // missing up to here.
@@ -389,7 +394,7 @@ public final class StateStore {
             long old = before.context().get(vector.origin(i));
             if (old == vector.version(i)) continue;
             OriginLog log = logs.of(vector.origin(i));
-            if (!isComplete) log.hold(key);
+            if (!isComplete) logs.hold(log, key);
             log.move(rowId, old, vector.version(i));
             logs.onLogChanged(log);
         }
@@ -497,7 +502,8 @@ public final class StateStore {
     void finishReconciliation(VersionVector completed, VersionVector collected) {
         for (int i = 0; i < completed.size(); i++) {
             OriginLog log = logs.of(completed.origin(i));
-            for (StateKey key : pending.keySet()) log.hold(key); // they may show values that have since been deleted
+            for (StateKey key : pending.keySet())
+                logs.hold(log, key); // they may show values that have since been deleted
             log.markComplete(completed.version(i));
             log.collected = Math.max(log.collected, collected.get(completed.origin(i)));
             logs.onLogChanged(log);

@@ -48,12 +48,12 @@ final class TombstoneCollector {
         return false;
     }
 
-    /** Updates the candidates after a membership change; see {@link OriginLogRegistry#updateEnded}. */
-    void onMembersChanged(ReplicaMembers members) {
-        for (OriginLog log :
-                store.logs.updateEnded(members.writers(), origin -> origin.shared() && members.hasEnded(origin)))
-            for (Segment.Item item : store.itemsAfter(log, 0))
-                if (isCollectable(item.requireEntry())) candidates.add(item.key());
+    /** Updates the candidates after the process of a shared origin may have ended or returned. */
+    void updateEnded(Origin origin) {
+        OriginLog ended = store.logs.updateEnded(origin);
+        if (ended == null) return;
+        for (Segment.Item item : store.itemsAfter(ended, 0))
+            if (isCollectable(item.requireEntry())) candidates.add(item.key());
     }
 
     /**

@@ -4,7 +4,9 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A sorted map from versions to {@linkplain EntryTable row ids}: a tree whose leaves are short sorted arrays, as in a B+
@@ -14,55 +16,67 @@ final class VersionIndex {
     private static final int LEAF_SLOTS = 128;
     private static final Leaf NONE = new Leaf(0); // never changed
 
-    private final TreeMap<Long, Leaf> leaves = new TreeMap<>(); // by lower bound; none is empty
+    // The leaves before the last one, by lower bound; none is empty. Most origins never need them.
+    private NavigableMap<Long, Leaf> earlier = Collections.emptyNavigableMap();
     private Leaf last = NONE; // where most operations happen
 
     private static final class Leaf {
         final long lowerBound;
-        long[] versions = {};
-        long[] rowIds = {};
+        long[] slots = {}; // pairs of a version and a row id
         int size;
 
         Leaf(long lowerBound) {
             this.lowerBound = lowerBound;
         }
 
+        long version(int at) {
+            return slots[2 * at];
+        }
+
+        /** Returns what {@link Arrays#binarySearch(long[], long)} would for the versions. */
         int search(long version) {
-            if (size == 0 || version > versions[size - 1]) return -size - 1;
-            return Arrays.binarySearch(versions, 0, size, version);
+            int low = size == 0 || version > version(size - 1) ? size : 0;
+            for (int high = size; low < high; ) {
+                int middle = (low + high) >>> 1;
+                if (version(middle) == version) return middle;
+                if (version(middle) < version) low = middle + 1;
+                else high = middle;
+            }
+            return -low - 1;
+        }
+
+        void set(int at, long version, long rowId) {
+            slots[2 * at] = version;
+            slots[2 * at + 1] = rowId;
         }
 
         void insert(int at, long version, long rowId) {
-            if (size == versions.length) resize(Math.clamp(2L * size, 1, LEAF_SLOTS));
+            if (2 * size == slots.length) resize(Math.clamp(size + size / 2, size + 1, LEAF_SLOTS));
             shift(at, at + 1);
-            versions[at] = version;
-            rowIds[at] = rowId;
+            set(at, version, rowId);
         }
 
         void remove(int at) {
             shift(at + 1, at);
-            if (3 * size <= versions.length) resize(size + size / 2);
+            if (6 * size <= slots.length) resize(size + size / 2);
         }
 
         /** Moves the slots from {@code at} on to a new leaf. */
         Leaf split(int at) {
-            Leaf upper = new Leaf(versions[at]);
-            upper.versions = Arrays.copyOfRange(versions, at, size);
-            upper.rowIds = Arrays.copyOfRange(rowIds, at, size);
+            Leaf upper = new Leaf(version(at));
+            upper.slots = Arrays.copyOfRange(slots, 2 * at, 2 * size);
             upper.size = size - at;
             size = at;
             return upper;
         }
 
         private void shift(int from, int to) {
-            System.arraycopy(versions, from, versions, to, size - from);
-            System.arraycopy(rowIds, from, rowIds, to, size - from);
+            System.arraycopy(slots, 2 * from, slots, 2 * to, 2 * (size - from));
             size += to - from;
         }
 
         private void resize(int capacity) {
-            versions = Arrays.copyOf(versions, capacity);
-            rowIds = Arrays.copyOf(rowIds, capacity);
+            slots = Arrays.copyOf(slots, 2 * capacity);
         }
     }
 
@@ -88,21 +102,21 @@ final class VersionIndex {
         }
 
         long version() {
-            return leaf.versions[at];
+            return leaf.version(at);
         }
 
         long rowId() {
-            return leaf.rowIds[at];
+            return leaf.slots[2 * at + 1];
         }
     }
 
     boolean isEmpty() {
-        return leaves.isEmpty();
+        return last.size == 0;
     }
 
     /** Returns the highest version, 0 for none. */
     long lastVersion() {
-        return leaves.isEmpty() ? 0 : last.versions[last.size - 1];
+        return isEmpty() ? 0 : last.version(last.size - 1);
     }
 
     /** Returns a cursor over the slots above {@code version}. */
@@ -111,7 +125,8 @@ final class VersionIndex {
         int found = leaf.search(version);
         Iterator<Leaf> following = version >= last.lowerBound
                 ? Collections.emptyIterator()
-                : leaves.tailMap(version, false).values().iterator();
+                : Stream.concat(earlier.tailMap(version, false).values().stream(), Stream.of(last))
+                        .iterator();
         return new Cursor(leaf, found >= 0 ? found : -found - 2, following);
     }
 
@@ -121,7 +136,7 @@ final class VersionIndex {
         if (leaf.size == 0) leaf = add(new Leaf(0));
         int found = leaf.search(version);
         if (found >= 0) {
-            leaf.rowIds[found] = rowId;
+            leaf.set(found, version, rowId);
             return false;
         }
         if (leaf.size < LEAF_SLOTS) {
@@ -139,23 +154,27 @@ final class VersionIndex {
         int found = leaf.search(version);
         if (found < 0) return false;
         if (leaf.size > 1) leaf.remove(found);
-        else {
-            leaves.remove(leaf.lowerBound);
-            last = leaves.isEmpty() ? NONE : leaves.lastEntry().getValue();
-        }
+        else if (leaf.lowerBound < last.lowerBound) earlier.remove(leaf.lowerBound);
+        else last = earlier.isEmpty() ? NONE : earlier.pollLastEntry().getValue();
         return true;
     }
 
     /** Returns the leaf to which a version belongs; {@link #NONE} if it is below all. */
     private Leaf leafOf(long version) {
         if (version >= last.lowerBound) return last;
-        Map.Entry<Long, Leaf> floor = leaves.floorEntry(version);
+        Map.Entry<Long, Leaf> floor = earlier.floorEntry(version);
         return floor == null ? NONE : floor.getValue();
     }
 
     private Leaf add(Leaf leaf) {
-        leaves.put(leaf.lowerBound, leaf);
-        last = leaves.lastEntry().getValue();
+        if (isEmpty()) {
+            last = leaf;
+            return leaf;
+        }
+        if (earlier.isEmpty()) earlier = new TreeMap<>();
+        Leaf lower = leaf.lowerBound < last.lowerBound ? leaf : last;
+        earlier.put(lower.lowerBound, lower);
+        if (leaf.lowerBound > last.lowerBound) last = leaf;
         return leaf;
     }
 }

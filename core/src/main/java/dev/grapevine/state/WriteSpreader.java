@@ -5,7 +5,9 @@ import dev.grapevine.state.DeltaPacker.Backlog;
 import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.state.StateMessage.Offer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,7 @@ final class WriteSpreader {
     private final StateReplica replica;
     private final StateStore store;
     private final ByteBudget trickle;
+    private final Map<Origin, Long> spreadVersions = new HashMap<>(); // of this node's origins; never iterated
     private long batchBytes;
     private boolean hasLargeValue;
     private final long[] streamsUntilNanos = {Long.MIN_VALUE, Long.MIN_VALUE}; // of node state and of shared entries
@@ -42,6 +45,11 @@ final class WriteSpreader {
         return replica.isLocalOrigin(origin) && replica.nowNanos < streamsUntilNanos[index(origin)];
     }
 
+    /** Returns the last version of a local origin that was broadcast or offered. */
+    long spreadVersion(OriginLog log) {
+        return spreadVersions.getOrDefault(log.origin, 0L);
+    }
+
     private int index(long origin) {
         return origin == replica.sharedOrigin.hash() ? 1 : 0;
     }
@@ -61,9 +69,9 @@ final class WriteSpreader {
         boolean wasBroadcast = true;
         for (Origin origin : List.of(replica.nodeStateOrigin, replica.sharedOrigin)) {
             OriginLog log = store.logs.get(origin);
-            if (log == null || log.maxVersion == log.broadcastUpTo) continue;
+            if (log == null || log.maxVersion == spreadVersion(log)) continue;
             wasBroadcast &= !replica.members.livePeers().isEmpty() && spread(log, isTrickle, mayBroadcast);
-            log.broadcastUpTo = log.maxVersion;
+            spreadVersions.put(origin, log.maxVersion);
         }
         return wasBroadcast;
     }
@@ -74,7 +82,7 @@ final class WriteSpreader {
         if (isTrickle) {
             if (wasStreaming) return false;
             DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes - BROADCAST_HEADER_BYTES, true);
-            if (packer.packSmall(List.of(new Backlog(log, log.broadcastUpTo))))
+            if (packer.packSmall(List.of(new Backlog(log, spreadVersion(log)))))
                 return mayBroadcast && broadcast(packer.finish(0));
         }
         streamsUntilNanos[index(origin)] = replica.nowNanos + replica.settings.intervalNanos();

@@ -91,7 +91,7 @@ final class Stores {
             }
             case Collection<?> items -> {
                 Collection<Object> copy = empty == null ? new TreeSet<>() : (Collection<Object>) empty;
-                copy.addAll(items);
+                for (Object item : items) copy.add(item instanceof OriginLog ? copy(item, null, copies) : item);
                 return copy;
             }
             case Map<?, ?> items -> {
@@ -122,6 +122,8 @@ final class Stores {
         }
         for (int i = 0; i < arguments.length; i++)
             if (constructor.getParameterTypes()[i].isPrimitive()) arguments[i] = 0;
+            else if (constructor.getParameterTypes()[i] == EntryTable.class)
+                arguments[i] = new EntryTable(0); // an outer instance
         Object copy = empty == null ? constructor.newInstance(arguments) : empty;
         copyFields(value, copy, copies);
         return copy;
@@ -138,6 +140,7 @@ final class Stores {
         List<Field> fields = new ArrayList<>(List.of(type.getDeclaredFields()));
         fields.removeIf(field -> Modifier.isStatic(field.getModifiers()));
         fields.forEach(field -> field.setAccessible(true));
+        if (!type.isRecord() && type.getSuperclass() != Object.class) fields.addAll(fields(type.getSuperclass()));
         return fields;
     }
 }
