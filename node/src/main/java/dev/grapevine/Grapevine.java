@@ -554,6 +554,24 @@ public final class Grapevine implements AutoCloseable {
         resources.publishMBean(this);
     }
 
+    /**
+     * Runs a task repeatedly until the subscription or this node is closed; in the testkit, in virtual time. The task runs
+     * like a listener: it may block, and an exception is reported and does not end the repetition.
+     *
+     * @param delay before the first run, and from the end of each run to the next; positive
+     */
+    public Subscription every(Duration delay, Runnable task) {
+        return PeriodicTask.start(driver, delay, task);
+    }
+
+    /**
+     * Returns an incomplete future for combining this node's futures, for example into the first two of three responses.
+     * In the testkit it waits in virtual time, where a plain {@link CompletableFuture} would block forever.
+     */
+    public <T> CompletableFuture<T> newFuture() {
+        return driver.promise();
+    }
+
     /** Returns the {@link System#nanoTime} that the timestamps in this node's events are relative to. */
     public long startNanos() {
         return driver.startNanos();

@@ -29,7 +29,26 @@ public final class RingOwners {
         return new RingOwners(ringId, RingMembers.of(ringId, members).owners(OwnerTable.EMPTY));
     }
 
-    /** Returns the name of the member that owns a key, or is about to; empty if no live member takes part. */
+    /**
+     * Like {@link #of}, but a failed member keeps its keys until it has left or was {@linkplain Grapevine#forceLeave
+     * removed}. Use it to place data on disks, which should not move for a restart or a partition.
+     */
+    public static RingOwners includingFailed(String ring, List<Member> members) {
+        long ringId = RingMembers.idOf(ring);
+        return new RingOwners(ringId, RingMembers.ownersIncludingFailed(ringId, members));
+    }
+
+    /**
+     * Returns the preference list of a key, as described at {@link Ring#owners}. A longer list starts with the shorter one.
+     *
+     * @param count maximum number of members, {@code >= 0}
+     */
+    public List<String> owners(String key, int count) {
+        if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
+        return table.owners(Slots.of(key, ringId), count);
+    }
+
+    /** Returns the name of the member that owns a key, or is about to; empty if the ring has no members. */
     public Optional<String> owner(String key) {
         return table.owner(Slots.of(key, ringId));
     }

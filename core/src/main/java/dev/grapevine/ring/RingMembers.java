@@ -163,6 +163,16 @@ public final class RingMembers {
         return previous.with(participants);
     }
 
+    /** Returns the owners as they would be if the failed members of this list were back. */
+    public static OwnerTable ownersIncludingFailed(long ringId, List<Member> members) {
+        List<Member> revived = members.stream()
+                .map(member -> member.status() == Status.FAILED
+                        ? member.withStatus(Status.ALIVE, member.incarnation())
+                        : member)
+                .toList();
+        return of(ringId, revived).owners(OwnerTable.EMPTY);
+    }
+
     /** Returns what is wrong with the settings, seen from a node that expects this size; empty if nothing is. */
     String warning(int ownExpected) {
         boolean allAgree = expected == ownExpected && lowestExpected == ownExpected && hasValidWeights;
