@@ -42,6 +42,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     private final Collection<CompletableFuture<Object>> pending = new LinkedHashSet<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private boolean crashed;
+    private boolean stopped; // set before pending futures fail, since their dependent stages may send commands
 
     VirtualDriver(
             Simulation simulation,
@@ -124,7 +125,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     private CompletableFuture<Object> futureOf(Supplier<CommandResult> submission) {
         time.check();
         CompletableFuture<Object> future = new VirtualFuture<>(time);
-        if (closed.isDone()) {
+        if (stopped) {
             future.completeExceptionally(new RejectedExecutionException(name + " is closed"));
             return future;
         }
@@ -152,7 +153,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     @Override
     public void submit(Supplier<Command> command, Consumer<Object> onDone) {
         time.check();
-        if (closed.isDone()) {
+        if (stopped) {
             onDone.accept(new RejectedExecutionException(name + " is closed"));
             return;
         }
@@ -222,7 +223,8 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     @Override
     @SuppressWarnings("ReferenceEquality") // the host may run a later process
     public void close() {
-        if (closed.isDone()) return;
+        if (stopped) return;
+        stopped = true;
         if (host.machine() == machine) simulation.crash(host);
         for (CompletableFuture<Object> future : List.copyOf(pending))
             future.completeExceptionally(new RejectedExecutionException(name + " is closed"));
