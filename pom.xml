@@ -30,6 +30,7 @@
     <module>cli</module>
     <module>examples</module>
     <module>examples/spring</module>
+    <module>examples/dynamo</module>
     <module>bench</module>
     <module>system-tests</module>
   </modules>
@@ -64,6 +65,7 @@
     <picocli.version>4.7.7</picocli.version>
     <pgjdbc.version>42.7.14</pgjdbc.version>
     <h2.version>2.5.252</h2.version>
+    <lmdbjava.version>0.9.3</lmdbjava.version>
     <jackson.version>3.2.4</jackson.version>
     <caffeine.version>3.3.1</caffeine.version>
     <guava.version>33.7.2-jre</guava.version>
