@@ -61,7 +61,8 @@ final class Coordinator {
                 continue;
             }
             try {
-                Peers.Written written = peers.write(candidate, key, context, value).join();
+                Peers.Written written =
+                        peers.write(candidate, key, context, value).join();
                 if (written.outcome() == Peers.Outcome.STORED) return written.versions();
                 if (written.outcome() == Peers.Outcome.TOO_MANY_SIBLINGS) throw new TooManySiblingsException(key);
                 failures.add(candidate + " cannot write to its disk");

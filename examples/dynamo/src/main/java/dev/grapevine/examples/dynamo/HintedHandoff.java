@@ -91,7 +91,9 @@ final class HintedHandoff {
     }
 
     private boolean acknowledges(String home, String key, DottedVersionVectorSet versions) {
-        return peers.merge(home, key, versions).handle((ack, error) -> error == null).join();
+        return peers.merge(home, key, versions)
+                .handle((ack, error) -> error == null)
+                .join();
     }
 
     /** Returns the homes, or none if this node is one of them. */

@@ -102,7 +102,8 @@ final class HttpApi implements AutoCloseable {
             case "GET /local" -> local(key(name));
             case "GET /members" -> members();
             case "DELETE /members" -> remove(name);
-            case "POST /cleanup" -> new Reply(200, Map.of("deleted", dynamo.handoff().cleanUp()));
+            case "POST /cleanup" ->
+                new Reply(200, Map.of("deleted", dynamo.handoff().cleanUp()));
             default ->
                 Reply.error(
                         400,
@@ -112,8 +113,13 @@ final class HttpApi implements AutoCloseable {
 
     private Reply get(String key, HttpExchange exchange) {
         DottedVersionVectorSet versions = dynamo.coordinator().get(key);
-        List<Value> siblings = versions.siblings().stream().map(DottedVersionVectorSet.Sibling::value).toList();
-        List<String> values = siblings.stream().filter(value -> !value.deleted()).map(Value::text).toList();
+        List<Value> siblings = versions.siblings().stream()
+                .map(DottedVersionVectorSet.Sibling::value)
+                .toList();
+        List<String> values = siblings.stream()
+                .filter(value -> !value.deleted())
+                .map(Value::text)
+                .toList();
         String context = new Context(key, versions.history()).token();
         exchange.getResponseHeaders().set(CONTEXT_HEADER, context);
         int status = values.isEmpty() ? 404 : siblings.size() == 1 ? 200 : 300;
@@ -138,7 +144,8 @@ final class HttpApi implements AutoCloseable {
 
     private Reply members() {
         Map<String, String> statuses = new TreeMap<>();
-        for (Member member : node.members()) statuses.put(member.name(), member.status().name());
+        for (Member member : node.members())
+            statuses.put(member.name(), member.status().name());
         return new Reply(200, statuses);
     }
 

@@ -10,15 +10,19 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.LmdbException;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine;
 
 /**
  * Runs one node until it is killed. It never leaves the ring by itself, since a stopped node is expected back with its
  * disk (section 4.8.1), and it needs no shutdown, since all that it has acknowledged is on that disk.
  */
-@Command(name = "examples/dynamo/node", description = "Runs one Dynamo node.", showDefaultValues = true, sortOptions = false)
+@Command(
+        name = "examples/dynamo/node",
+        description = "Runs one Dynamo node.",
+        showDefaultValues = true,
+        sortOptions = false)
 final class Main implements Callable<Integer> {
     @Option(names = "--name", required = true, description = "unique, and the same after a restart")
     private String name = "";
@@ -32,7 +36,9 @@ final class Main implements Callable<Integer> {
     @Option(names = "--http", description = "the port for clients, on 127.0.0.1")
     private int httpPort = 8080;
 
-    @Option(names = "--bind", description = "the address for gossip; beyond loopback, set the same DYNAMO_KEY everywhere")
+    @Option(
+            names = "--bind",
+            description = "the address for gossip; beyond loopback, set the same DYNAMO_KEY everywhere")
     private String bind = "127.0.0.1:7946";
 
     @Option(names = "--advertise", description = "the address at which other nodes reach this one, if it differs")
@@ -74,7 +80,8 @@ final class Main implements Callable<Integer> {
             Grapevine node = builder().start();
             Dynamo dynamo = Dynamo.start(node, replication, storage, new SecureRandom());
             try (HttpApi api = new HttpApi(node, dynamo, http)) {
-                System.out.println(name + " serves http://127.0.0.1:" + api.port() + " and gossips on " + node.address());
+                System.out.println(
+                        name + " serves http://127.0.0.1:" + api.port() + " and gossips on " + node.address());
                 while (!node.isClosed()) Thread.sleep(1000);
             } catch (BindException e) {
                 throw new IOException("cannot listen on port " + httpPort + "; choose another with --http", e);
@@ -92,7 +99,11 @@ final class Main implements Callable<Integer> {
     }
 
     private Grapevine.Builder builder() {
-        Grapevine.Builder builder = Grapevine.builder(name).cluster("dynamo").bind(bind).seeds(seeds).probeInterval(Duration.ofMillis(probeMillis));
+        Grapevine.Builder builder = Grapevine.builder(name)
+                .cluster("dynamo")
+                .bind(bind)
+                .seeds(seeds)
+                .probeInterval(Duration.ofMillis(probeMillis));
         if (advertise != null) builder.advertise(advertise);
         String key = System.getenv("DYNAMO_KEY");
         return key == null ? builder : builder.encryptionKey(key);

@@ -72,7 +72,9 @@ final class Peers {
     }
 
     boolean responds(String node) {
-        return ping.request(node, "", TIMEOUT).handle((pong, error) -> error == null).join();
+        return ping.request(node, "", TIMEOUT)
+                .handle((pong, error) -> error == null)
+                .join();
     }
 
     CompletableFuture<DottedVersionVectorSet> read(String node, String key) {

@@ -32,7 +32,8 @@ final class Replica {
         this.name = name;
         this.storage = storage;
         this.random = random;
-        storage.forEach((key, row) -> tree.put(key, VERSIONS.encode(ROWS.decode(row).versions())));
+        storage.forEach(
+                (key, row) -> tree.put(key, VERSIONS.encode(ROWS.decode(row).versions())));
     }
 
     synchronized DottedVersionVectorSet read(String key) {

@@ -1,7 +1,5 @@
 package dev.grapevine.examples.dynamo;
 
-import static org.awaitility.Awaitility.await;
-
 import dev.grapevine.Grapevine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,7 +28,8 @@ final class SloppyQuorum<T> {
     private int openPlaces;
 
     /** Sends the requests. */
-    SloppyQuorum(Grapevine node, List<String> nodes, int n, int needed, Function<String, CompletableFuture<T>> request) {
+    SloppyQuorum(
+            Grapevine node, List<String> nodes, int n, int needed, Function<String, CompletableFuture<T>> request) {
         this.notAsked = new ArrayDeque<>(nodes);
         this.request = request;
         this.needed = needed;

@@ -36,7 +36,8 @@ class DynamoTest {
                     disks.computeIfAbsent(node.name(), name -> new MemoryDisk()),
                     cluster.random()));
             cluster.runFor(Duration.ofSeconds(3));
-            ranking = dynamo.on(cluster.node(0)).coordinator().preferenceList(KEY).healthy();
+            ranking =
+                    dynamo.on(cluster.node(0)).coordinator().preferenceList(KEY).healthy();
         }
 
         int index(int rank) {
@@ -62,8 +63,11 @@ class DynamoTest {
         }
 
         void awaitOnHomes(Value... values) {
-            cluster.eventually("the homes have it", SOON, () -> IntStream.range(0, 3)
-                    .allMatch(rank -> Set.copyOf(disk(rank).values(KEY)).equals(Set.of(values))));
+            cluster.eventually(
+                    "the homes have it",
+                    SOON,
+                    () -> IntStream.range(0, 3)
+                            .allMatch(rank -> Set.copyOf(disk(rank).values(KEY)).equals(Set.of(values))));
         }
     }
 
@@ -114,7 +118,8 @@ class DynamoTest {
         store.node(1).replica().write(KEY, VersionVector.EMPTY, BOOK);
         store.node(4).coordinator().get(KEY);
         cluster.runFor(Duration.ofMillis(20)); // anti-entropy reaches one home in a second
-        for (int rank = 0; rank < 3; rank++) assertThat(store.disk(rank).values(KEY)).containsExactly(BOOK);
+        for (int rank = 0; rank < 3; rank++)
+            assertThat(store.disk(rank).values(KEY)).containsExactly(BOOK);
     }
 
     @GrapevineTest(seeds = 1)
@@ -136,7 +141,11 @@ class DynamoTest {
         assertThat(keys.stream().filter(key -> store.disks.get(name).get(key).isPresent()))
                 .isNotEmpty()
                 .isEqualTo(keys.stream()
-                        .filter(key -> store.node(0).coordinator().preferenceList(key).homes().contains(name))
+                        .filter(key -> store.node(0)
+                                .coordinator()
+                                .preferenceList(key)
+                                .homes()
+                                .contains(name))
                         .toList());
     }
 

@@ -59,8 +59,10 @@ class HttpApiIT {
 
     @Test
     void rejectsBadRequests() throws Exception {
-        assertThat(send("PUT", "/keys/k", "x".repeat(65_536), null).statusCode()).isEqualTo(200);
-        assertThat(send("PUT", "/keys/k", "x".repeat(65_537), null).statusCode()).isEqualTo(413);
+        assertThat(send("PUT", "/keys/k", "x".repeat(65_536), null).statusCode())
+                .isEqualTo(200);
+        assertThat(send("PUT", "/keys/k", "x".repeat(65_537), null).statusCode())
+                .isEqualTo(413);
         assertThat(send("DELETE", "/keys/k", "", null).statusCode()).isEqualTo(428);
         assertThat(send("DELETE", "/members/a", "", null).statusCode()).isEqualTo(409);
         assertThat(send("DELETE", "/members/b", "", null).statusCode()).isEqualTo(404);
@@ -68,7 +70,8 @@ class HttpApiIT {
             assertThat(send("GET", path, "", null).statusCode()).as(path).isEqualTo(400);
         List<String> tokens = new ArrayList<>(List.of("?", context("other")));
         for (String history : List.of("null", "{}", "{\"counters\":{\"a\":null}}", "{\"counters\":{\"a\":-1}}"))
-            tokens.add(Base64.getUrlEncoder().encodeToString(("{\"key\":\"k\",\"history\":" + history + "}").getBytes(UTF_8)));
+            tokens.add(Base64.getUrlEncoder()
+                    .encodeToString(("{\"key\":\"k\",\"history\":" + history + "}").getBytes(UTF_8)));
         for (String token : tokens)
             assertThat(send("PUT", "/keys/k", "", token).statusCode()).as(token).isEqualTo(400);
     }
@@ -81,7 +84,10 @@ class HttpApiIT {
     }
 
     private String context(String key) throws Exception {
-        return send("GET", "/keys/" + key, "", null).headers().firstValue("X-Context").orElseThrow();
+        return send("GET", "/keys/" + key, "", null)
+                .headers()
+                .firstValue("X-Context")
+                .orElseThrow();
     }
 
     private HttpResponse<String> send(String method, String path, String body, String context) throws Exception {

@@ -26,7 +26,9 @@ class MemoryDisk implements Storage {
     }
 
     static List<Value> valuesOf(DottedVersionVectorSet versions) {
-        return versions.siblings().stream().map(DottedVersionVectorSet.Sibling::value).toList();
+        return versions.siblings().stream()
+                .map(DottedVersionVectorSet.Sibling::value)
+                .toList();
     }
 
     @Override

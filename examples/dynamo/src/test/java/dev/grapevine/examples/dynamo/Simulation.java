@@ -49,13 +49,14 @@ final class Simulation {
         this.cluster = cluster;
         this.sabotage = sabotage;
         random = new Random(cluster.random().nextLong());
-        replication = new Replication(3, random.nextInt(1, 4), List.of(1, 2, 2, 3).get(random.nextInt(4)));
+        replication =
+                new Replication(3, random.nextInt(1, 4), List.of(1, 2, 2, 3).get(random.nextInt(4)));
         // A cleanup passes the duty to keep a write on to other disks, so a seed has either cleanups or lost disks.
         losesDisks = random.nextInt(3) > 0;
         for (String key : KEYS) histories.put(key, new CausalHistory());
         RandomGenerator actors = sabotage == Sabotage.ACTORS_ARE_REUSED ? () -> 0 : random;
-        dynamo = cluster.deploy(node ->
-                Dynamo.start(node, replication, disks.computeIfAbsent(node.name(), CheckedDisk::new), actors));
+        dynamo = cluster.deploy(
+                node -> Dynamo.start(node, replication, disks.computeIfAbsent(node.name(), CheckedDisk::new), actors));
     }
 
     void run() {
@@ -75,8 +76,9 @@ final class Simulation {
 
     private void readAndWrite() {
         String key = KEYS.get(random.nextInt(KEYS.size()));
-        DottedVersionVectorSet read =
-                random.nextInt(8) == 0 ? DottedVersionVectorSet.EMPTY : anyNode().coordinator().get(key);
+        DottedVersionVectorSet read = random.nextInt(8) == 0
+                ? DottedVersionVectorSet.EMPTY
+                : anyNode().coordinator().get(key);
         histories.get(key).check("a read of " + key, MemoryDisk.valuesOf(read), List.of());
         if (random.nextInt(4) == 0) cluster.runFor(Duration.ofMillis(random.nextInt(8000))); // the context gets old
 
@@ -91,7 +93,8 @@ final class Simulation {
         for (String node : nodes) {
             // If a disk was replaced during the write, it is unknown which of the two has acknowledged it.
             MemoryDisk disk = disks.get(node);
-            boolean mayBeTheOldDisk = before.containsKey(node) && !before.get(node).equals(disk);
+            boolean mayBeTheOldDisk =
+                    before.containsKey(node) && !before.get(node).equals(disk);
             if (mayBeTheOldDisk && !histories.get(key).closure(disk.values(key)).contains(value)) continue;
             holders.add(disk);
             if (losesDisks) histories.get(key).check(node + ", which acknowledged,", disk.values(key), List.of(value));
@@ -181,13 +184,22 @@ final class Simulation {
 
     private boolean hasConverged(String key) {
         return cluster.up().stream()
-                        .allMatch(node -> dynamo.on(node).coordinator().preferenceList(key).homes().equals(homes(key)))
+                        .allMatch(node -> dynamo.on(node)
+                                .coordinator()
+                                .preferenceList(key)
+                                .homes()
+                                .equals(homes(key)))
                 && homes(key).stream()
-                        .allMatch(home -> Set.copyOf(disks.get(home).values(key)).equals(concurrentWrites(key)));
+                        .allMatch(
+                                home -> Set.copyOf(disks.get(home).values(key)).equals(concurrentWrites(key)));
     }
 
     private Set<Value> concurrentWrites(String key) {
-        return histories.get(key).latest(disks.values().stream().flatMap(disk -> disk.values(key).stream()).toList());
+        return histories
+                .get(key)
+                .latest(disks.values().stream()
+                        .flatMap(disk -> disk.values(key).stream())
+                        .toList());
     }
 
     private List<String> homes(String key) {

@@ -25,7 +25,8 @@ final class LocalCluster {
     private synchronized void start(String name) throws IOException {
         if (stopped) throw new IOException("interrupted");
         String advertised = network.advertised(nodes.size());
-        nodes.add(new NodeProcess(name, directory, "--advertise=" + advertised, "--seed=" + network.advertised(0), "--probe-millis=300"));
+        nodes.add(new NodeProcess(
+                name, directory, "--advertise=" + advertised, "--seed=" + network.advertised(0), "--probe-millis=300"));
     }
 
     NodeProcess node(int index) {

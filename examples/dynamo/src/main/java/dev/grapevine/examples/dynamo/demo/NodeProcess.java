@@ -51,7 +51,10 @@ public final class NodeProcess implements AutoCloseable {
                 "--bind=127.0.0.1:0"));
         command.addAll(List.of(options));
         log = directory.resolve(name + ".log");
-        process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
     }
 
     long pid() {

@@ -33,7 +33,8 @@ final class ShoppingCart {
 
     private void play() throws Exception {
         for (String name : NAMES)
-            System.out.println("  " + name + " is process " + node(name).pid() + " at " + node(name).url());
+            System.out.println("  " + name + " is process " + node(name).pid() + " at "
+                    + node(name).url());
         awaitSides(List.of(NAMES));
         List<String> homes = strings(node("a").get("/local/cart").body().path("homes"));
 
@@ -79,7 +80,8 @@ final class ShoppingCart {
 
     private Reply read(String name) throws Exception {
         Reply reply = untilAvailable(() -> node(name).get(CART));
-        System.out.println("  GET at " + name + " -> " + reply.status() + " " + reply.body().path("values"));
+        System.out.println("  GET at " + name + " -> " + reply.status() + " "
+                + reply.body().path("values"));
         return reply;
     }
 
@@ -106,17 +108,20 @@ final class ShoppingCart {
             for (String name : side)
                 waitUntil(name + " sees exactly " + side, () -> {
                     JsonNode members = node(name).get("/members").body();
-                    return NAMES.stream().allMatch(other -> members.path(other)
-                            .asString("")
-                            .equals(side.contains(other) ? "ALIVE" : "FAILED"));
+                    return NAMES.stream()
+                            .allMatch(other ->
+                                    members.path(other).asString("").equals(side.contains(other) ? "ALIVE" : "FAILED"));
                 });
     }
 
     /** Looks at the nodes' disks, since a read would repair them. */
     private void awaitCopies(List<String> homes, List<String> carts) throws Exception {
         for (String home : homes)
-            waitUntil(home + " holds " + carts, () -> Set.copyOf(carts)
-                    .equals(Set.copyOf(node(home).get("/local/cart").body().findValuesAsString("text"))));
+            waitUntil(
+                    home + " holds " + carts,
+                    () -> Set.copyOf(carts)
+                            .equals(Set.copyOf(
+                                    node(home).get("/local/cart").body().findValuesAsString("text"))));
     }
 
     private static void waitUntil(String description, Callable<Boolean> condition) throws Exception {

@@ -38,7 +38,8 @@ class ShoppingCartIT {
                 .contains("[\"book,milk,tea\"", "nothing was lost");
         assertThat(Pattern.compile("is process (\\d+)").matcher(output).results())
                 .hasSize(5)
-                .allMatch(process -> ProcessHandle.of(Long.parseLong(process.group(1))).isEmpty());
+                .allMatch(process ->
+                        ProcessHandle.of(Long.parseLong(process.group(1))).isEmpty());
         assertThat(temporary).isEmptyDirectory();
     }
 }
