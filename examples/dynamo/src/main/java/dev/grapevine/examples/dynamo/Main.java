@@ -60,7 +60,7 @@ final class Main implements Callable<Integer> {
     private int w = 2;
 
     @Option(names = "--help", usageHelp = true, description = "prints this text")
-    private boolean help;
+    boolean help;
 
     public static void main(String[] args) {
         System.exit(new CommandLine(new Main())
