@@ -54,6 +54,7 @@ final class Figures {
         addRecovery("All start at once", size.start());
         addRecovery("A tenth restarts at once", size.restart());
         addRecovery("A third returns from a partition", size.partition());
+        put("The simulation", "events", Numbers.format(size.events()));
         put("The simulation", "wall-clock time, s", whole(size.wallSeconds()));
     }
 

@@ -60,7 +60,9 @@ final class FleetRun {
     private Measurement measurement(
             Recovery start, @Nullable Steady steady, @Nullable Recovery restart, @Nullable Recovery partition) {
         double wallSeconds = Numbers.round((System.nanoTime() - wallStartNanos) / 1e9);
-        return new Measurement(fleet.size(), fleet.hasPartialView(), start, steady, restart, partition, wallSeconds);
+        long events = fleet.cluster().simulation().events();
+        return new Measurement(
+                fleet.size(), fleet.hasPartialView(), start, steady, restart, partition, events, wallSeconds);
     }
 
     private Steady steady(Changes changes) {

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param start from starting all members at once
  * @param restart from restarting a tenth of the members at once
  * @param partition from the end of the partition of a third of the members
+ * @param events the steps of the simulation, a measure of its work that is the same on every machine
  * @param wallSeconds how long the simulation took
  */
 record Measurement(
@@ -18,6 +19,7 @@ record Measurement(
         @Nullable Steady steady,
         @Nullable Recovery restart,
         @Nullable Recovery partition,
+        long events,
         double wallSeconds) {
     /**
      * The cluster under its steady load.

@@ -64,8 +64,8 @@ class ScaleCommandTest {
         Measurement.Recovery never = new Measurement.Recovery(null, Map.of(), 2);
 
         List<Target> targets = Target.all(List.of(
-                new Measurement(100, false, quick, null, never, null, 1),
-                new Measurement(300, false, quick, null, quick, null, 1)));
+                new Measurement(100, false, quick, null, never, null, 1, 1),
+                new Measurement(300, false, quick, null, quick, null, 1, 1)));
 
         assertThat(targets)
                 .contains(
