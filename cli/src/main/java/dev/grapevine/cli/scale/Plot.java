@@ -99,8 +99,9 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
         XYStyler style = chart.getStyler();
         style.setXAxisLogarithmic(true).setXAxisLogarithmicDecadeOnly(true).setYAxisMin(0.0);
         // Whole decades, so that every point lies between two labels.
-        style.setXAxisMin(Math.pow(10, Math.floor(Math.log10(members[0]))));
-        style.setXAxisMax(Math.pow(10, Math.ceil(Math.log10(members[members.length - 1]))));
+        double firstDecade = Math.floor(Math.log10(members[0]));
+        double lastDecade = Math.max(firstDecade + 1, Math.ceil(Math.log10(members[members.length - 1])));
+        style.setXAxisMin(Math.pow(10, firstDecade)).setXAxisMax(Math.pow(10, lastDecade));
         style.setXAxisDecimalPattern("#,###").setYAxisDecimalPattern("#,##0.###");
         style.setLocale(Locale.ROOT);
         style.setChartBackgroundColor(Color.WHITE).setLegendBorderColor(Color.WHITE);
