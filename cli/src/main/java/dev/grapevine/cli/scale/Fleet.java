@@ -42,7 +42,11 @@ final class Fleet implements AutoCloseable {
             return hasPartialView ? builder.partialView() : builder;
         });
         cluster.deploy(this::start);
-        while (cluster.size() < size) cluster.add();
+        cluster.simulation().observe(new HeapGuard());
+        while (cluster.size() < size) {
+            HeapGuard.check();
+            cluster.add();
+        }
     }
 
     static String nameOf(int member) {

@@ -6,10 +6,6 @@ import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.cli.scale.Workload.Part;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryPoolMXBean;
-import java.lang.management.MemoryType;
-import java.lang.management.MemoryUsage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,8 +50,6 @@ public final class ScaleCommand implements Callable<Integer> {
     private static final int MAX_MEMBERS = 60_000;
     private static final int MAX_RATE = 60_000;
     private static final long MAX_SECONDS = 3_600;
-    /** Beyond this share of live data, the collector would take over long before it gives up. */
-    private static final double MAX_HEAP_SHARE = 0.85;
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -191,10 +185,7 @@ public final class ScaleCommand implements Callable<Integer> {
         String label = Numbers.count(size, "member");
         progress.note(label + ": starting");
         try {
-            simulate(size, workload, phase -> {
-                progress.note(label + ": " + phase);
-                checkHeap();
-            });
+            simulate(size, workload, phase -> progress.note(label + ": " + phase));
         } catch (RuntimeException | AssertionError | OutOfMemoryError e) {
             String problem = isOutOfMemory(e)
                     ? label + " need more than "
@@ -207,28 +198,11 @@ public final class ScaleCommand implements Callable<Integer> {
     }
 
     private void simulate(int size, Workload workload, Consumer<String> progress) {
-        System.gc(); // or checkHeap would see the previous size
         boolean hasPartialView = size >= partialViewFrom;
         try (Fleet fleet = new Fleet(
                 size, hasPartialView, hasPartialView ? workload.forPartialView() : workload, output.seed(1))) {
             new FleetRun(fleet, progress).run(measurement -> results.put(size, measurement));
         }
-    }
-
-    private static void checkHeap() {
-        double limit = MAX_HEAP_SHARE * Runtime.getRuntime().maxMemory();
-        if (heapAfterLastCollection() < limit) return;
-        System.gc(); // the last collection may have been a partial one
-        if (heapAfterLastCollection() >= limit) throw new OutOfMemoryError();
-    }
-
-    private static long heapAfterLastCollection() {
-        long bytes = 0;
-        for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
-            MemoryUsage usage = pool.getCollectionUsage();
-            if (pool.getType() == MemoryType.HEAP && usage != null) bytes += usage.getUsed();
-        }
-        return bytes;
     }
 
     private static boolean isOutOfMemory(@Nullable Throwable failure) {
