@@ -32,9 +32,10 @@ final class FullViewTopology implements Topology {
             Set<Address> neighbors,
             Consumer<Address> disconnect) {
         boolean hasVacancy = updateOwnZone(node.self());
-        if (before != null && (!member.isLive() || !member.zone().equals(before.zone()))) {
-            hasVacancy |= rings.remove(before.name());
-            hasVacancy |= gateways.remove(before);
+        Member listed = before == null ? member : before;
+        if (!member.isLive() || !member.zone().equals(listed.zone())) {
+            hasVacancy |= rings.remove(listed.name());
+            hasVacancy |= gateways.remove(listed);
         }
         String zone = node.self().zone();
         if (hasVacancy) for (Member other : node.freshSnapshot().members()) add(other, zone);
