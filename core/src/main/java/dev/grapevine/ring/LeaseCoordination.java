@@ -133,6 +133,8 @@ final class LeaseCoordination implements Coordination {
             case Departed departed -> recovery.onDeparted(departed);
             case Claim claim -> {} // from a member without a quorum, which stands aside when it sees this one
             case Grant grant -> {}
+            case RingMessage.Ready ready -> {}
+            case RingMessage.Agreed agreed -> {}
         }
     }
 

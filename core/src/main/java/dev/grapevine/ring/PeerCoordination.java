@@ -5,6 +5,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.ring.Handoff.Progress;
 import dev.grapevine.ring.OwnerTable.Participant;
 import dev.grapevine.ring.RingMembers.Live;
+import dev.grapevine.ring.RingMessage.Agreed;
 import dev.grapevine.ring.RingMessage.Claim;
 import dev.grapevine.ring.RingMessage.Grant;
 import java.util.ArrayList;
@@ -24,6 +25,9 @@ import java.util.TreeSet;
  *
  * <p>A claim is granted only if both sides list the same members. Two members that enter at once therefore learn of
  * each other before either owns a key.
+ *
+ * <p>In a large ring that would be N packets from one member, and N² when all start. There a {@link Convergecast} goes
+ * first, and claims follow only if it does not complete.
  */
 final class PeerCoordination implements Coordination {
     private static final long MS = 1_000_000;
@@ -48,13 +52,17 @@ final class PeerCoordination implements Coordination {
     private final Map<String, Claim> claims = new TreeMap<>(); // of others, not granted yet
     private final SortedSet<String> untried = new TreeSet<>(); // those of them that may be grantable by now
     private final Map<String, Granted> grants = new HashMap<>(); // for this node's claim; never iterated
+    private final Convergecast convergecast = new Convergecast();
     private final OwnSlots ownSlots = new OwnSlots();
     private RingMembers members = RingMembers.NONE;
     private OwnerTable table = OwnerTable.EMPTY;
     private int weight = ABSENT;
     private int announcedWeight = ABSENT;
     private boolean isEstablished; // whether every member has granted this node's claim
+    private boolean hasStarted; // whether this node has been announced and free to own keys
+    private boolean needsFreshGrants; // it has been out since, and an agreement may be older than that
     private long claimId;
+    private long firstClaimNanos; // until when the convergecast has time; 0 before this node is announced
     private long settledNanos;
     private long claimSentNanos;
     private List<String> awaited = List.of(); // as of then
@@ -71,6 +79,7 @@ final class PeerCoordination implements Coordination {
 
     @Override
     public void onMessage(Address from, RingMessage.Body message, RingContext context) {
+        convergecast.onMessage(message, context);
         if (message instanceof Claim claim && context.node().member(claim.member()) != null) {
             boolean isRetry = claims.put(claim.member(), claim) != null;
             untried.add(claim.member());
@@ -105,6 +114,7 @@ final class PeerCoordination implements Coordination {
         if (context.hasPassed(validUntil) || !unavailableReason.isEmpty()) {
             holdings.clear();
             startClaim(context);
+            needsFreshGrants = hasStarted;
         }
         if (now >= refreshNanos || context.hasPassed(validUntil)) {
             refreshNanos = now + REFRESH_NANOS;
@@ -119,7 +129,24 @@ final class PeerCoordination implements Coordination {
         if (needsUpdate || now >= acquireNanos) update(context);
         if (weight > announcedWeight || holdings.isReleased()) announcedWeight = weight;
         if (holdings.isReleased()) grantClaims(context);
+        advanceConvergecast(context);
         if (now >= nextClaimNanos()) sendClaims(context);
+    }
+
+    private void advanceConvergecast(RingContext context) {
+        convergecast.advance(members, holdings.isReleased(), isEstablished, context);
+        if (isEstablished || !unavailableReason.isEmpty() || !isAnnounced(context)) return;
+        hasStarted = true;
+        if (needsFreshGrants || members.live().size() < Convergecast.MIN_MEMBERS) return;
+        if (firstClaimNanos == 0)
+            firstClaimNanos = context.nowNanos()
+                    + Convergecast.patienceNanos(context.node().liveMembers());
+        Agreed agreed = convergecast.agreed();
+        if (agreed == null) return;
+        if (agreed.hasEstablished()) settledNanos = 0;
+        if (context.nowNanos() < settledNanos) return;
+        isEstablished = true;
+        update(context);
     }
 
     private String blocker(Goal goal, RingContext context) {
@@ -133,6 +160,7 @@ final class PeerCoordination implements Coordination {
         grants.clear();
         claimId = context.random().nextLong();
         backoff = 0;
+        firstClaimNanos = 0;
         settledNanos = context.nowNanos() + SETTLE_NANOS;
         acquireNanos = settledNanos;
     }
@@ -145,7 +173,10 @@ final class PeerCoordination implements Coordination {
         if (!mayAcquire && holdings.slots().isEmpty()) return;
         if (mayAcquire && !isEstablished)
             isEstablished = members.live().stream().allMatch(peer -> hasGranted(peer, context));
-        if (isEstablished) grants.clear();
+        if (isEstablished) {
+            grants.clear();
+            needsFreshGrants = false;
+        }
         Slots mine = ownSlots.in(table, context.selfName(), weight);
         Slots missing = mine.minus(holdings.slots());
         Slots acquired =
@@ -205,7 +236,8 @@ final class PeerCoordination implements Coordination {
 
     private long nextClaimNanos() {
         if (isEstablished || weight == ABSENT || !unavailableReason.isEmpty()) return Long.MAX_VALUE;
-        return claimSentNanos + backoff * (RETRY_NANOS + members.live().size() * RETRY_NANOS_PER_MEMBER);
+        long retryNanos = backoff * (RETRY_NANOS + members.live().size() * RETRY_NANOS_PER_MEMBER);
+        return Math.max(firstClaimNanos, claimSentNanos + retryNanos);
     }
 
     private void sendClaims(RingContext context) {

@@ -45,6 +45,7 @@ public final class RingMembers {
     private final List<Live> live;
     private final List<String> failed;
     private long hash;
+    private long versionHash;
     private int expected;
     private int lowestExpected = Integer.MAX_VALUE;
     private boolean hasValidWeights = true;
@@ -54,6 +55,7 @@ public final class RingMembers {
         this.failed = failed;
         for (Live entry : live) {
             hash = Hash.join(hash, entry.hash);
+            versionHash = Hash.join(versionHash, entry.hash + entry.member.incarnation());
             expected = Math.max(expected, entry.ring.expected());
             lowestExpected = Math.min(lowestExpected, entry.ring.expected());
             hasValidWeights &= entry.hasValidWeight;
@@ -96,7 +98,7 @@ public final class RingMembers {
     }
 
     /** Searches the live members, with the result of {@link java.util.Collections#binarySearch}. */
-    private int indexOf(String name) {
+    int indexOf(String name) {
         int low = 0;
         for (int high = live.size() - 1; low <= high; ) {
             int middle = low + high >>> 1;
@@ -147,6 +149,11 @@ public final class RingMembers {
     /** Returns a hash of the live processes and their weights. */
     long hash() {
         return hash;
+    }
+
+    /** Like {@link #hash}, but with incarnations, so that it does not recur when a member goes back to an earlier weight. */
+    long versionHash() {
+        return versionHash;
     }
 
     /** Returns the highest expected size that a live member has set; 0 if none has a quorum. */

@@ -26,7 +26,9 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
             new Poll(0, 0, 0),
             new PollReply(0, Process.PROTOTYPE, 0, 1, 0, 0, 0),
             new Departed(List.of()),
-            new Releasing(0, 0, Slots.NONE));
+            new Releasing(0, 0, Slots.NONE),
+            new Ready("-", 0, false),
+            new Agreed(0, false));
 
     /** The fields of a message. */
     public sealed interface Body extends Encodable {
@@ -129,6 +131,29 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
         @Override
         public Releasing visitFields(Fields f) {
             return new Releasing(counter(epoch, f), f.i64(process), slots.visitFields(f));
+        }
+    }
+
+    // ---- convergecast in a large ring without a quorum ----
+
+    /**
+     * The sender and its subtree list the members with this {@link RingMembers#versionHash}, and have released the
+     * slots that others outrank them in.
+     *
+     * @param hasEstablished whether one of them owns its keys
+     */
+    record Ready(String member, long versionHash, boolean hasEstablished) implements Body {
+        @Override
+        public Ready visitFields(Fields f) {
+            return new Ready(f.string(member, 1, Member.MAX_NAME_BYTES), f.i64(versionHash), f.flag(hasEstablished));
+        }
+    }
+
+    /** All members are {@link Ready}. */
+    record Agreed(long versionHash, boolean hasEstablished) implements Body {
+        @Override
+        public Agreed visitFields(Fields f) {
+            return new Agreed(f.i64(versionHash), f.flag(hasEstablished));
         }
     }
 
