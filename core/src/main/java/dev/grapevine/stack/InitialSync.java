@@ -13,6 +13,7 @@ import dev.grapevine.stack.SyncMessage.ProtocolRange;
 import dev.grapevine.stack.SyncMessage.Request;
 import dev.grapevine.stack.SyncMessage.Response;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -177,13 +178,23 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         for (ProtocolRange range : response.ranges()) sources.add(range.range().source());
         for (Wait wait : waits) {
             Target before = wait.targets.get(from);
-            if (before == null && wait.targets.size() >= Math.max(context.liveMembers(), MAX_ALL_TO_ALL)) continue;
+            if (before == null && !makeRoom(wait, context)) continue;
             // A later response does not move the target, or a node would never catch up with a busy cluster.
             boolean isNew = before == null || response.isInSync() && !before.isInSync;
             List<ProtocolRange> missing = isNew || before == null ? new ArrayList<>(response.ranges()) : before.missing;
             missing.removeIf(range -> !sources.contains(range.range().source())); // expired meanwhile
             wait.targets.put(from, new Target(response.isInSync(), knowsInSyncMember, missing));
         }
+    }
+
+    /** Returns whether another target fits. Neighbors in a partial view go without an event, and must not fill the room. */
+    private static boolean makeRoom(Wait wait, ProtocolContext context) {
+        int limit = Math.max(context.liveMembers(), MAX_ALL_TO_ALL);
+        if (wait.targets.size() >= limit)
+            wait.targets
+                    .keySet()
+                    .retainAll(new HashSet<>(context.freshSnapshot().livePeers()));
+        return wait.targets.size() < limit;
     }
 
     /** Returns whether a process is known to have ended, so that waiting cannot bring its data back. */
@@ -282,6 +293,11 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         boolean hasEnough = waits.stream().allMatch(wait -> wait.targets.size() >= count);
         if (asked.size() >= count && (isWaitingForSome || hasEnough)) return;
         List<Address> peers = new ArrayList<>(context.samplePeers(2 * REQUIRED_RESPONSES));
+        if (peers.size() >= context.liveMembers()) {
+            // A partial view samples beyond its neighbors, but only a member can confirm the sync. They take turns.
+            peers = new ArrayList<>(context.freshSnapshot().livePeers());
+            Collections.rotate(peers, (int) (lastPollNanos / POLL_INTERVAL_NANOS) * REQUIRED_RESPONSES);
+        }
         peers.removeIf(asked::contains);
         peers.sort((first, second) -> Boolean.compare(hasResponded(first), hasResponded(second)));
         for (Address peer : peers.subList(0, Math.min(peers.size(), Math.max(1, count - asked.size()))))

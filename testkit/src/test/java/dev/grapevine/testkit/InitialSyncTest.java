@@ -8,8 +8,22 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
 
 class InitialSyncTest {
+    @Test
+    void allMembersWithAPartialViewBecomeReadyAfterAColdStart() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            cluster.settings(index -> Grapevine.builder("node-" + index).partialView());
+            List<CompletableFuture<Void>> synced = new ArrayList<>();
+            cluster.deploy(node -> synced.add(node.initialSync(Duration.ofSeconds(10))));
+            while (cluster.size() < 100) cluster.add();
+            cluster.runFor(Duration.ofSeconds(10));
+            assertThat(synced).allMatch(future -> future.state() == Future.State.SUCCESS);
+        }
+    }
+
     @GrapevineTest(nodes = 6, seeds = 4)
     void aNewcomerHasWhatTheOthersHadDespiteAPartitionAndLoss(SimulatedCluster cluster) {
         for (int i = 0; i < 2000; i++)
