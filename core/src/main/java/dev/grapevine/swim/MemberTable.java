@@ -80,6 +80,10 @@ final class MemberTable {
         return live;
     }
 
+    int suspects() {
+        return suspects;
+    }
+
     int failed() {
         return failed;
     }

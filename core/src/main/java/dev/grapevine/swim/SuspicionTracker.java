@@ -33,6 +33,7 @@ final class SuspicionTracker {
     private static final int SKIPPED_CHECK_INTERVALS = 4;
     private static final int MAX_RECENT = 1 << 16;
     private static final int MASS_FAILURE_SUSPECTS = 32; // within the self-preservation window
+    private static final int MASS_FAILURE_WAKEUPS = 4; // per probe interval
     private static final int FINAL_CHECKERS = 2; // in the whole cluster, at first
     private static final int FINAL_CHECKERS_IN_OUTAGE = 32;
     private static final int BUSY_GRACE_INTERVALS = 5; // minimum time for an overloaded process to refute
@@ -209,7 +210,11 @@ final class SuspicionTracker {
     }
 
     private void scheduleCheck(MemberState state, long nanos) {
-        context.timers.set(new Timer.SuspicionTimeout(state.member.name()), context.nowNanos + nanos);
+        long dueNanos = context.nowNanos + nanos;
+        // In a mass failure, timeouts share wakeups. Otherwise their rate would grow with the cluster.
+        long stepNanos = Math.max(1, context.settings.probeIntervalNanos() / MASS_FAILURE_WAKEUPS);
+        if (context.table.suspects() >= MASS_FAILURE_SUSPECTS) dueNanos = Math.ceilDiv(dueNanos, stepNanos) * stepNanos;
+        context.timers.set(new Timer.SuspicionTimeout(state.member.name()), dueNanos);
     }
 
     /**
