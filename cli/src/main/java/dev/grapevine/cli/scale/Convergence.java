@@ -113,7 +113,8 @@ final class Convergence {
     }
 
     private boolean hasSameState(int member) {
-        return fleet.node(member).state().status().digest() == fleet.node(0).state().status().digest();
+        return fleet.node(member).state().status().digest()
+                == fleet.node(0).state().status().digest();
     }
 
     /** With equal digests, what these members list is what all have. */

@@ -88,7 +88,8 @@ final class Figures {
         if (recovery == null) return;
         put(heading, "false failures", whole(recovery.falseFailures()));
         put(heading, "converged", seconds(recovery.seconds(), Convergence.LIMIT));
-        recovery.secondsByPart().forEach((part, time) -> put(heading, "converged: " + part, seconds(time, Convergence.LIMIT)));
+        recovery.secondsByPart()
+                .forEach((part, time) -> put(heading, "converged: " + part, seconds(time, Convergence.LIMIT)));
     }
 
     private void put(String heading, String figure, String value) {

@@ -113,7 +113,8 @@ final class FleetRun {
     }
 
     private int[] randomMembers(int count) {
-        List<Integer> all = new ArrayList<>(IntStream.range(0, fleet.size()).boxed().toList());
+        List<Integer> all =
+                new ArrayList<>(IntStream.range(0, fleet.size()).boxed().toList());
         Collections.shuffle(all, fleet.cluster().random());
         return all.stream().limit(count).mapToInt(Integer::intValue).toArray();
     }

@@ -29,7 +29,12 @@ record Measurement(
      * @param heap null if the JVM does not allow measuring it
      * @param falseFailures see {@link Recovery}
      */
-    record Steady(Load load, @Nullable Spread health, @Nullable Spread topic, @Nullable Heap heap, int falseFailures) {}
+    record Steady(
+            Load load,
+            @Nullable Spread health,
+            @Nullable Spread topic,
+            @Nullable Heap heap,
+            int falseFailures) {}
 
     /**
      * Bytes sent per second and member, with IP, UDP and TCP headers.

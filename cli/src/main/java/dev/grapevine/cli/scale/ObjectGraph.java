@@ -1,5 +1,6 @@
 package dev.grapevine.cli.scale;
 
+import dev.grapevine.core.Effects;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -32,7 +33,8 @@ final class ObjectGraph {
     private static final int REFERENCE_BYTES = 4;
 
     /** @param holder the package that instances are booked to; null to book them to whatever refers to them */
-    private record Layout(long bytes, List<Field> references, @Nullable String holder) {}
+    private record Layout(
+            long bytes, List<Field> references, @Nullable String holder) {}
 
     private record Reference(Object target, String holder) {}
 
@@ -58,6 +60,7 @@ final class ObjectGraph {
 
     private void add(@Nullable Object target, String holder) {
         if (target == null || target instanceof Enum || target instanceof Class || !seen.add(target)) return;
+        if (target instanceof Effects) return; // the simulator's send buffers, sized by the largest burst of any node
         String name = target.getClass().getName();
         if (Stream.of(".sim.", ".testkit.", ".cli.").anyMatch(part -> name.startsWith(part, OURS.length()))) return;
         String own = layout(target.getClass()).holder;

@@ -29,14 +29,46 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
     /** Returns the plots that have a figure to show. */
     static List<Plot> all(List<Measurement> sizes) {
         Plot load = empty("load.png", "Load per member", "bytes sent per second", sizes)
-                .with("mean", sizes, size -> fullView(size, steady -> steady.load().mean()))
-                .with("busiest member", sizes, size -> fullView(size, steady -> steady.load().busiest()))
-                .with("mean, partial view", sizes, size -> size.partialView() ? Figures.steady(size, steady -> steady.load().mean()) : null)
+                .with(
+                        "mean",
+                        sizes,
+                        size -> fullView(size, steady -> steady.load().mean()))
+                .with(
+                        "busiest member",
+                        sizes,
+                        size -> fullView(size, steady -> steady.load().busiest()))
+                .with(
+                        "mean, partial view",
+                        sizes,
+                        size -> size.partialView()
+                                ? Figures.steady(size, steady -> steady.load().mean())
+                                : null)
                 .withTheory("theory: constant", n -> 1);
         Plot spread = empty("spread.png", "Time until the last member knows", "seconds", sizes)
-                .with("health change, median", sizes, size -> fullView(size, steady -> steady.health() == null ? null : steady.health().medianSeconds()))
-                .with("health change, slowest", sizes, size -> fullView(size, steady -> steady.health() == null ? null : steady.health().maxSeconds()))
-                .with("topic message, median", sizes, size -> Figures.steady(size, steady -> steady.topic() == null ? null : steady.topic().medianSeconds()))
+                .with(
+                        "health change, median",
+                        sizes,
+                        size -> fullView(
+                                size,
+                                steady -> steady.health() == null
+                                        ? null
+                                        : steady.health().medianSeconds()))
+                .with(
+                        "health change, slowest",
+                        sizes,
+                        size -> fullView(
+                                size,
+                                steady -> steady.health() == null
+                                        ? null
+                                        : steady.health().maxSeconds()))
+                .with(
+                        "topic message, median",
+                        sizes,
+                        size -> Figures.steady(
+                                size,
+                                steady -> steady.topic() == null
+                                        ? null
+                                        : steady.topic().medianSeconds()))
                 .withTheory("theory: log N", Math::log);
         Plot convergence = empty("convergence.png", "Time to converge", "seconds", sizes)
                 .with("a tenth restarts", sizes, size -> seconds(size.restart()))
@@ -57,7 +89,12 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
     }
 
     private static Plot empty(String file, String title, String unit, List<Measurement> sizes) {
-        return new Plot(file, title, unit, sizes.stream().mapToDouble(Measurement::members).toArray(), List.of());
+        return new Plot(
+                file,
+                title,
+                unit,
+                sizes.stream().mapToDouble(Measurement::members).toArray(),
+                List.of());
     }
 
     private Plot with(String name, List<Measurement> sizes, Function<Measurement, @Nullable Double> figure) {
@@ -73,7 +110,10 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
         if (lines.isEmpty()) return this;
         int first = measured(lines.getFirst())[0];
         double scale = lines.getFirst().values()[first] / shape.applyAsDouble(members[first]);
-        return with(new Line(name, Arrays.stream(members).map(n -> scale * shape.applyAsDouble(n)).toArray(), true));
+        return with(new Line(
+                name,
+                Arrays.stream(members).map(n -> scale * shape.applyAsDouble(n)).toArray(),
+                true));
     }
 
     private Plot with(Line line) {
@@ -111,10 +151,14 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
             XYSeries series = chart.addSeries(
                     line.name(),
                     Arrays.stream(points).mapToDouble(point -> members[point]).toArray(),
-                    Arrays.stream(points).mapToDouble(point -> line.values()[point]).toArray());
+                    Arrays.stream(points)
+                            .mapToDouble(point -> line.values()[point])
+                            .toArray());
             Color color = line.dashed() ? Color.GRAY : new Color(COLORS[i]);
-            series.setMarker(line.dashed() ? SeriesMarkers.NONE : SeriesMarkers.CIRCLE).setMarkerColor(color);
-            series.setLineStyle(line.dashed() ? SeriesLines.DASH_DASH : SeriesLines.SOLID).setLineColor(color);
+            series.setMarker(line.dashed() ? SeriesMarkers.NONE : SeriesMarkers.CIRCLE)
+                    .setMarkerColor(color);
+            series.setLineStyle(line.dashed() ? SeriesLines.DASH_DASH : SeriesLines.SOLID)
+                    .setLineColor(color);
         }
         return ChartEncoder.getBytes(chart, "png");
     }

@@ -101,7 +101,7 @@ public final class ScaleCommand implements Callable<Integer> {
             names = "--messages",
             paramLabel = "N",
             description = "Topic messages per minute (default: ${DEFAULT-VALUE}).")
-    private int messages = 300;
+    private int messages = 120;
 
     @Option(names = "--duration", paramLabel = "TIME", description = "Virtual time under steady load (default: 1m).")
     private Duration duration = Duration.ofMinutes(1);
@@ -118,6 +118,11 @@ public final class ScaleCommand implements Callable<Integer> {
             description = "Write the tables (README.md), plots (PNG) and results.json there, after each size.")
     private @Nullable Path out;
 
+    @Option(
+            names = "--append",
+            description = "Keep the other sizes that --out already has, so that sizes can be run one by one.")
+    private boolean append;
+
     @Mixin
     private Output.Seeded output = new Output.Seeded();
 
@@ -130,6 +135,12 @@ public final class ScaleCommand implements Callable<Integer> {
         for (int size : members) output.checkRange("--members", size, MIN_MEMBERS, MAX_MEMBERS);
         output.checkRange("--partial-view-from", partialViewFrom, 0, Integer.MAX_VALUE);
         output.checkDirectory("--out", out);
+        if (append && out == null) throw output.usageError("--append needs --out");
+        try {
+            report(workload);
+        } catch (IllegalArgumentException e) {
+            throw output.usageError("--append: " + e.getMessage());
+        }
         System.setProperty("java.awt.headless", "true");
         if (!ObjectGraph.isAvailable())
             output.printError("the heap is not measured; for that, start Java with"
@@ -213,12 +224,13 @@ public final class ScaleCommand implements Callable<Integer> {
         List<String> arguments =
                 Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
         List<Measurement> sizes = List.copyOf(results.values());
-        return new ScaleReport(
+        ScaleReport report = new ScaleReport(
                 "grapevine " + String.join(" ", arguments),
                 output.seed(1),
                 workload,
                 List.copyOf(problems),
                 Target.all(sizes),
                 sizes);
+        return append && out != null ? report.withEarlier(out) : report;
     }
 }

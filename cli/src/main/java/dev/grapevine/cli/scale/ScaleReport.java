@@ -8,6 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -23,10 +26,37 @@ record ScaleReport(
         List<String> problems,
         List<Target> targets,
         List<Measurement> sizes) {
+    private static final String RESULTS = "results.json";
     private static final String TITLE = "One fleet workload at several cluster sizes";
 
+    /**
+     * Returns this report with the other sizes of one that was written earlier.
+     *
+     * @throws IllegalArgumentException if that has another workload or seed
+     */
+    ScaleReport withEarlier(Path directory) {
+        Path file = directory.resolve(RESULTS);
+        if (!Files.exists(file)) return this;
+        ScaleReport earlier;
+        try {
+            earlier = JsonMapper.shared().readValue(file, ScaleReport.class);
+        } catch (JacksonException e) {
+            throw new IllegalArgumentException(file + " is not a result of sim scale: " + e.getOriginalMessage(), e);
+        }
+        if (earlier.seed != seed || !earlier.workload.equals(workload))
+            throw new IllegalArgumentException(file + " has another workload or seed: choose another directory");
+        Map<Integer, Measurement> bySize = new TreeMap<>();
+        for (ScaleReport report : List.of(earlier, this))
+            for (Measurement size : report.sizes) bySize.put(size.members(), size);
+        List<Measurement> all = List.copyOf(bySize.values());
+        String commands = earlier.command.contains(command) ? earlier.command : earlier.command + "; " + command;
+        return new ScaleReport(commands, seed, workload, problems, Target.all(all), all);
+    }
+
     private long count(boolean met) {
-        return targets.stream().filter(target -> Boolean.valueOf(met).equals(target.met())).count();
+        return targets.stream()
+                .filter(target -> Boolean.valueOf(met).equals(target.met()))
+                .count();
     }
 
     boolean succeeded() {
@@ -53,21 +83,23 @@ record ScaleReport(
 
     private String setting() {
         boolean hasPartialView = sizes.stream().anyMatch(Measurement::partialView);
-        return workload.describe() + (hasPartialView ? " With a partial view there are no services, ring or map." : "");
+        return workload.describe()
+                + (hasPartialView ? " With a partial view there are no services, ring, map or partition." : "");
     }
 
     Page page() {
         Page page = new Page(TITLE).text(setting());
         for (Table table : tables()) page.table(table.heading(), table.columns(), table.rows());
         for (Plot plot : Plot.all(sizes))
-            page.logLines(plot.title(), "In " + plot.unit() + ".", "members", plot.members(), plot.unit(), plot.lines());
+            page.logLines(
+                    plot.title(), "In " + plot.unit() + ".", "members", plot.members(), plot.unit(), plot.lines());
         for (String problem : problems) page.outcome(false, problem);
         return page.outcome(succeeded(), summary()).reproduceWith(command);
     }
 
     /** Writes {@code README.md} with the tables, the plots that it shows, and {@code results.json}. */
     void write(Path directory) throws IOException {
-        JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValue(directory.resolve("results.json"), this);
+        JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValue(directory.resolve(RESULTS), this);
         StringBuilder text = new StringBuilder("# " + TITLE + "\n\nWritten by `" + command + "`.\n\n");
         text.append(setting()).append("\n\n");
         for (String problem : problems) text.append("**").append(problem).append("**\n\n");
@@ -81,7 +113,11 @@ record ScaleReport(
         try {
             for (Plot plot : Plot.all(sizes)) {
                 Files.write(directory.resolve(plot.file()), plot.png());
-                text.append("\n![").append(plot.title()).append("](").append(plot.file()).append(")\n");
+                text.append("\n![")
+                        .append(plot.title())
+                        .append("](")
+                        .append(plot.file())
+                        .append(")\n");
             }
         } catch (LinkageError | InternalError | RuntimeException noFonts) {
             text.append("\nThis Java cannot draw images (").append(noFonts);

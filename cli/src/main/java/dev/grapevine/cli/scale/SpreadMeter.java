@@ -65,12 +65,15 @@ final class SpreadMeter {
     /** Returns null if there was no update. */
     Measurement.@Nullable Spread result() {
         if (updates.isEmpty()) return null;
-        double[] seconds = updates.stream().mapToDouble(Update::seconds).sorted().toArray();
+        double[] seconds =
+                updates.stream().mapToDouble(Update::seconds).sorted().toArray();
         return new Measurement.Spread(
                 seconds.length,
                 finite(seconds[seconds.length / 2]),
                 finite(seconds[seconds.length - 1]),
-                updates.stream().mapToLong(update -> update.awaited.cardinality()).sum());
+                updates.stream()
+                        .mapToLong(update -> update.awaited.cardinality())
+                        .sum());
     }
 
     private static @Nullable Double finite(double seconds) {

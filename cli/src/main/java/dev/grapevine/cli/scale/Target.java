@@ -32,20 +32,30 @@ record Target(String target, String measured, @Nullable Boolean met) {
     }
 
     static List<Target> all(List<Measurement> sizes) {
-        List<Measurement> full = sizes.stream().filter(size -> !size.partialView()).toList();
+        List<Measurement> full =
+                sizes.stream().filter(size -> !size.partialView()).toList();
         NavigableMap<Integer, Steady> steady = bySize(full, Measurement::steady);
         NavigableMap<Integer, Spread> health = bySize(full, size -> Figures.steady(size, Steady::health));
         List<Target> targets = new ArrayList<>();
         targets.add(loadIsFlat(steady));
         targets.add(worst(
                 "the busiest member sends at most 5 times the mean",
-                bySize(sizes, size -> Figures.steady(size, s -> s.load().busiest() / s.load().mean())),
+                bySize(
+                        sizes,
+                        size -> Figures.steady(
+                                size, s -> s.load().busiest() / s.load().mean())),
                 5,
                 Figures::times));
         targets.add(healthIsLogarithmic(health));
         targets.add(worst(
                 "every health change is known to all within 2 s",
-                bySize(full, size -> Figures.steady(size, s -> s.health() == null ? null : orNever(s.health().maxSeconds()))),
+                bySize(
+                        full,
+                        size -> Figures.steady(
+                                size,
+                                s -> s.health() == null
+                                        ? null
+                                        : orNever(s.health().maxSeconds()))),
                 2,
                 value -> seconds(value, FleetRun.DRAIN_LIMIT)));
         targets.add(heapIsSmall(steady));
@@ -85,7 +95,10 @@ record Target(String target, String measured, @Nullable Boolean met) {
     }
 
     private static void addFault(
-            List<Target> targets, String fault, List<Measurement> sizes, Function<Measurement, @Nullable Recovery> phase) {
+            List<Target> targets,
+            String fault,
+            List<Measurement> sizes,
+            Function<Measurement, @Nullable Recovery> phase) {
         Map<Integer, Double> counts = new TreeMap<>();
         bySize(sizes, phase).forEach((members, recovery) -> counts.put(members, (double) recovery.falseFailures()));
         targets.add(worst(fault + ": no reachable member is declared failed", counts, 0, Figures::whole));
@@ -101,7 +114,8 @@ record Target(String target, String measured, @Nullable Boolean met) {
     }
 
     /** Judges the highest value, and of equal ones that of the largest size. */
-    private static Target worst(String target, Map<Integer, Double> values, double limit, DoubleFunction<String> format) {
+    private static Target worst(
+            String target, Map<Integer, Double> values, double limit, DoubleFunction<String> format) {
         return values.entrySet().stream()
                 .max(Map.Entry.<Integer, Double>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
                 .map(worst -> new Target(

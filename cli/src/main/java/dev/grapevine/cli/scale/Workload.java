@@ -1,8 +1,10 @@
 package dev.grapevine.cli.scale;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * What a fleet does. The rates are those of the whole cluster, whatever its size.
@@ -20,6 +22,10 @@ record Workload(
         int messagesPerMinute,
         long steadySeconds,
         long partitionSeconds) {
+    Workload {
+        parts = Collections.unmodifiableSet(new TreeSet<>(parts));
+    }
+
     static final int ZONES = 3;
     static final int SERVICES_PER_MEMBER = 3;
     static final int SERVICE_NAMES = 50;
@@ -45,9 +51,9 @@ record Workload(
         return Duration.ofSeconds(steadySeconds);
     }
 
-    /** Returns this workload without the features that need the full member list. */
+    /** Returns this workload without the features that need the full member list, and without the long partition. */
     Workload forPartialView() {
-        Set<Part> left = EnumSet.of(Part.TOPIC, Part.RESTART, Part.PARTITION);
+        Set<Part> left = EnumSet.of(Part.TOPIC, Part.RESTART);
         left.retainAll(parts);
         return new Workload(left, false, restartsPerMinute, 0, 0, messagesPerMinute, steadySeconds, partitionSeconds);
     }

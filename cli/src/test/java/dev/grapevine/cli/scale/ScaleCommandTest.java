@@ -30,20 +30,23 @@ class ScaleCommandTest {
 
     @Test
     void measuresEveryPhaseWithAFullAndWithAPartialView(@TempDir Path directory) throws IOException {
-        int exitCode = run(
-                "--members 20,24 --partial-view-from 24 --duration 10s --partition 20s --json --out",
-                directory.toString());
+        String options = " --partial-view-from 24 --duration 10s --partition 20s --json --append --out";
+        run("--members 24" + options, directory.toString());
+        assertThat(run("--seed 2" + options, directory.toString())).isEqualTo(2);
+        out.getBuffer().setLength(0);
+        int exitCode = run("--members 20" + options, directory.toString());
 
         JsonNode report = JsonMapper.shared().readTree(out.toString());
         assertThat(report.get("problems")).isEmpty();
         for (JsonNode size : report.get("sizes")) {
             for (String phase : List.of("start", "restart", "partition")) {
+                if (phase.equals("partition") && size.get("partialView").asBoolean()) continue;
                 assertThat(size.get(phase).get("seconds").asDouble()).as(phase).isBetween(0.25, 60.0);
                 assertThat(size.get(phase).get("falseFailures").asInt())
                         .as(phase)
                         .isZero();
             }
-            assertThat(size.at("/steady/topic/updates").asInt()).isEqualTo(50);
+            assertThat(size.at("/steady/topic/updates").asInt()).isEqualTo(20);
             assertThat(size.at("/steady/load/crossZoneShare").asDouble()).isBetween(0.05, 0.9);
             assertThat(size.at("/steady/load/payloadCrossings").asDouble()).isGreaterThanOrEqualTo(2);
         }
