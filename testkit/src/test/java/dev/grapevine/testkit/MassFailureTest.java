@@ -49,7 +49,8 @@ class MassFailureTest {
         }
     }
 
-    // The short partition ends while failure declarations are still being gossiped, and its minority sees a mass failure.
+    // The short partition ends while failure declarations are still being gossiped, and its minority sees a mass
+    // failure.
     @ParameterizedTest
     @CsvSource({"60, 9", "30, 600"})
     void aThirdIsPartitionedAndReturns(int size, int seconds) {
