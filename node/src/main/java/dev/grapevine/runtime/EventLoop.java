@@ -204,7 +204,7 @@ public final class EventLoop implements AutoCloseable {
 
     /** Runs a task on a virtual thread. Used to complete futures, whose dependent stages are application code. */
     void offload(Runnable task) {
-        virtualThreads.execute(task);
+        Thread.startVirtualThread(task); // not the executor: a call after close() must fail its future too
     }
 
     void resolve(MachineRunner runner, String driver, int port) {
