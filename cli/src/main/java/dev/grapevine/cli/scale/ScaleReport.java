@@ -73,9 +73,9 @@ record ScaleReport(
         List<Table> tables = new ArrayList<>();
         tables.add(new Table(
                 "Targets",
-                List.of("target", "measured (worst size)", "verdict"),
+                List.of("target", "measured (worst size)", "status"),
                 targets.stream()
-                        .map(target -> List.of(target.target(), target.measured(), target.verdict()))
+                        .map(target -> List.of(target.target(), target.measured(), target.status()))
                         .toList()));
         tables.addAll(Figures.tables(sizes));
         return tables;

@@ -27,7 +27,7 @@ record Target(String target, String measured, @Nullable Boolean met) {
     /** Gossip moves in whole rounds, so a measured time only roughly follows log N. */
     private static final double LOG_TOLERANCE = 1.5;
 
-    String verdict() {
+    String status() {
         return met == null ? "not measured" : met ? "met" : "not met";
     }
 
