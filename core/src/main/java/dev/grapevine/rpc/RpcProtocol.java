@@ -173,7 +173,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
 
     /** Returns the error message for a request that is rejected because this much is queued for its member. */
     public static String queueFull(String member, long queuedBytes) {
-        return "send queue for " + member + " is full (" + (queuedBytes >> 20) + " MiB); retry later";
+        String size = queuedBytes < 1 << 20 ? (queuedBytes >> 10) + " KiB" : (queuedBytes >> 20) + " MiB";
+        return "send queue for " + member + " is full (" + size + "); retry later";
     }
 
     /** Throws {@link IllegalArgumentException} if this is not a valid handler name. */

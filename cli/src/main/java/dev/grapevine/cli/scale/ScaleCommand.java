@@ -1,5 +1,6 @@
 package dev.grapevine.cli.scale;
 
+import java.util.TreeMap;
 import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
@@ -17,7 +18,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +33,11 @@ import picocli.CommandLine.Spec;
         description = {
             "Run services, a ring, a topic and a map at several cluster sizes, and check that the load per member stays"
                     + " flat and that convergence grows with log N.",
-            "The default sizes take up to half an hour and 16 GiB. Ctrl-C prints the results so far."
+            "The default sizes take over an hour on two cores, and 3,000 members need more than 15 GiB of heap for the"
+ + " partition. Ctrl-C prints the results so far."
         },
         mixinStandardHelpOptions = true,
-        exitCodeList = {"0:no target was missed", "1:a target was missed, or the run is incomplete", "2:usage error"},
+        exitCodeList = {"0:no target was missed", "1:a target was missed, or the run is incomplete", "2:usage error", "130:interrupted"},
         footer = {
             "  # A first look",
             "  grapevine sim scale --members 100,300 --without partition",
@@ -59,7 +60,7 @@ public final class ScaleCommand implements Callable<Integer> {
             paramLabel = "N",
             split = ",",
             defaultValue = "100,300,1000,3000,10000",
-            description = "The cluster sizes (default: ${DEFAULT-VALUE}).")
+            description = "The cluster sizes, from 20 (default: ${DEFAULT-VALUE}).")
     private List<Integer> members = new ArrayList<>();
 
     @Option(
@@ -127,7 +128,7 @@ public final class ScaleCommand implements Callable<Integer> {
     private Output.Seeded output = new Output.Seeded();
 
     private final Map<Integer, Measurement> results = new ConcurrentSkipListMap<>();
-    private final List<String> problems = new CopyOnWriteArrayList<>();
+    private final Map<Integer, String> problems = new ConcurrentSkipListMap<>();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -135,6 +136,8 @@ public final class ScaleCommand implements Callable<Integer> {
         for (int size : members) output.checkRange("--members", size, MIN_MEMBERS, MAX_MEMBERS);
         output.checkRange("--partial-view-from", partialViewFrom, 0, Integer.MAX_VALUE);
         output.checkDirectory("--out", out);
+        if (out != null && ScaleReport.wouldOverwrite(out))
+            throw output.usageError("--out: " + out + " has a README.md of its own: choose another directory");
         if (append && out == null) throw output.usageError("--append needs --out");
         try {
             report(workload);
@@ -152,7 +155,7 @@ public final class ScaleCommand implements Callable<Integer> {
             try (Progress progress = output.progress("scale", sizes.size()).withLogLines()) {
                 for (int size : sizes) {
                     if (!interrupts.run(() -> measure(size, workload, progress))) {
-                        problems.add("Interrupted at " + Numbers.count(size, "member") + ".");
+                        problems.put(size, "Interrupted at " + Numbers.count(size, "member") + ".");
                         break;
                     }
                     progress.step();
@@ -203,7 +206,7 @@ public final class ScaleCommand implements Callable<Integer> {
                             + Numbers.format(Runtime.getRuntime().maxMemory() >> 20)
                             + " MiB of heap: set GRAPEVINE_OPTS=-Xmx..., or choose fewer --members."
                     : "The simulation of " + label + " failed: " + e;
-            problems.add(problem);
+            problems.put(size, problem);
             output.printError(problem);
         }
     }
@@ -228,7 +231,7 @@ public final class ScaleCommand implements Callable<Integer> {
                 "grapevine " + String.join(" ", arguments),
                 output.seed(1),
                 workload,
-                List.copyOf(problems),
+                new TreeMap<>(problems),
                 Target.all(sizes),
                 sizes);
         return append && out != null ? report.withEarlier(out) : report;

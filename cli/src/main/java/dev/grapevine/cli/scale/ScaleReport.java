@@ -17,16 +17,17 @@ import tools.jackson.databind.json.JsonMapper;
  * The result of {@code sim scale}, and its {@code --json} document.
  *
  * @param command repeats the run
- * @param problems why the run is incomplete; empty if it is not
+ * @param problems why a size is incomplete, by its number of members
  */
 record ScaleReport(
         String command,
         long seed,
         Workload workload,
-        List<String> problems,
+        Map<Integer, String> problems,
         List<Target> targets,
         List<Measurement> sizes) {
     private static final String RESULTS = "results.json";
+    private static final String PAGE = "README.md";
     private static final String TITLE = "One fleet workload at several cluster sizes";
 
     /**
@@ -41,7 +42,7 @@ record ScaleReport(
         try {
             earlier = JsonMapper.shared().readValue(file, ScaleReport.class);
         } catch (JacksonException e) {
-            throw new IllegalArgumentException(file + " is not a result of sim scale: " + e.getOriginalMessage(), e);
+            throw new IllegalArgumentException(file + " is not a result of sim scale: choose another directory", e);
         }
         if (earlier.seed != seed || !earlier.workload.equals(workload))
             throw new IllegalArgumentException(file + " has another workload or seed: choose another directory");
@@ -49,8 +50,16 @@ record ScaleReport(
         for (ScaleReport report : List.of(earlier, this))
             for (Measurement size : report.sizes) bySize.put(size.members(), size);
         List<Measurement> all = List.copyOf(bySize.values());
+        Map<Integer, String> unsolved = new TreeMap<>(earlier.problems);
+        for (Measurement size : sizes) unsolved.remove(size.members());
+        unsolved.putAll(problems);
         String commands = earlier.command.contains(command) ? earlier.command : earlier.command + "; " + command;
-        return new ScaleReport(commands, seed, workload, problems, Target.all(all), all);
+        return new ScaleReport(commands, seed, workload, unsolved, Target.all(all), all);
+    }
+
+    /** Returns whether writing there would replace a {@code README.md} that is not ours. */
+    static boolean wouldOverwrite(Path directory) {
+        return Files.exists(directory.resolve(PAGE)) && !Files.exists(directory.resolve(RESULTS));
     }
 
     private long count(boolean met) {
@@ -93,7 +102,7 @@ record ScaleReport(
         for (Plot plot : Plot.all(sizes))
             page.logLines(
                     plot.title(), "In " + plot.unit() + ".", "members", plot.members(), plot.unit(), plot.lines());
-        for (String problem : problems) page.outcome(false, problem);
+        for (String problem : problems.values()) page.outcome(false, problem);
         return page.outcome(succeeded(), summary()).reproduceWith(command);
     }
 
@@ -102,7 +111,7 @@ record ScaleReport(
         JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValue(directory.resolve(RESULTS), this);
         StringBuilder text = new StringBuilder("# " + TITLE + "\n\nWritten by `" + command + "`.\n\n");
         text.append(setting()).append("\n\n");
-        for (String problem : problems) text.append("**").append(problem).append("**\n\n");
+        for (String problem : problems.values()) text.append("**").append(problem).append("**\n\n");
         text.append(summary()).append('\n');
         for (Table table : tables()) {
             text.append("\n## ").append(table.heading()).append("\n\n").append(markdownRow(table.columns()));
@@ -123,7 +132,7 @@ record ScaleReport(
             text.append("\nThis Java cannot draw images (").append(noFonts);
             text.append("). Install fontconfig and a font, or use `--report`.\n");
         }
-        Files.writeString(directory.resolve("README.md"), text);
+        Files.writeString(directory.resolve(PAGE), text);
     }
 
     private static String markdownRow(List<String> cells) {

@@ -1,5 +1,6 @@
 package dev.grapevine.cli.scale;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cli.Main;
@@ -59,6 +60,29 @@ class ScaleCommandTest {
         assertThat(Files.readString(directory.resolve("README.md")))
                 .containsPattern("300 bytes of heap .* at 20 \\| not met")
                 .contains("| members | 20 | 24 (partial view) |");
+    }
+
+    @Test
+    void aForeignReadmeIsLeftAlone(@TempDir Path directory) throws IOException {
+        Path readme = Files.writeString(directory.resolve("README.md"), "mine");
+
+        assertThat(run("--members 20 --duration 1s --without partition --out", directory.toString())).isEqualTo(2);
+        assertThat(readme).hasContent("mine");
+    }
+
+    @Test
+    void anIncompleteSizeStaysMarkedUntilItIsRunAgain(@TempDir Path directory) throws IOException {
+        report(30, Map.of(30, "Interrupted at 30 members.")).write(directory);
+
+        assertThat(report(40, Map.of()).withEarlier(directory).problems()).containsOnlyKeys(30);
+        assertThat(report(30, Map.of()).withEarlier(directory).problems()).isEmpty();
+    }
+
+    private static ScaleReport report(int members, Map<Integer, String> problems) {
+        Measurement.Recovery start = new Measurement.Recovery(1.0, Map.of(), 0);
+        List<Measurement> sizes = List.of(new Measurement(members, false, start, null, null, null, 1, 1));
+        Workload workload = new Workload(Set.of(), false, 0, 0, 0, 0, 1, 1);
+        return new ScaleReport("grapevine sim scale", 1, workload, problems, Target.all(sizes), sizes);
     }
 
     @Test
