@@ -1,6 +1,5 @@
 package dev.grapevine.cli.scale;
 
-import java.util.TreeMap;
 import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -34,10 +34,15 @@ import picocli.CommandLine.Spec;
             "Run services, a ring, a topic and a map at several cluster sizes, and check that the load per member stays"
                     + " flat and that convergence grows with log N.",
             "The default sizes take over an hour on two cores, and 3,000 members need more than 15 GiB of heap for the"
- + " partition. Ctrl-C prints the results so far."
+                    + " partition. Ctrl-C prints the results so far."
         },
         mixinStandardHelpOptions = true,
-        exitCodeList = {"0:no target was missed", "1:a target was missed, or the run is incomplete", "2:usage error", "130:interrupted"},
+        exitCodeList = {
+            "0:no target was missed",
+            "1:a target was missed, or the run is incomplete",
+            "2:usage error",
+            "130:interrupted"
+        },
         footer = {
             "  # A first look",
             "  grapevine sim scale --members 100,300 --without partition",

@@ -111,7 +111,8 @@ record ScaleReport(
         JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValue(directory.resolve(RESULTS), this);
         StringBuilder text = new StringBuilder("# " + TITLE + "\n\nWritten by `" + command + "`.\n\n");
         text.append(setting()).append("\n\n");
-        for (String problem : problems.values()) text.append("**").append(problem).append("**\n\n");
+        for (String problem : problems.values())
+            text.append("**").append(problem).append("**\n\n");
         text.append(summary()).append('\n');
         for (Table table : tables()) {
             text.append("\n## ").append(table.heading()).append("\n\n").append(markdownRow(table.columns()));

@@ -1,6 +1,5 @@
 package dev.grapevine.cli.scale;
 
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cli.Main;
@@ -12,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,7 +66,8 @@ class ScaleCommandTest {
     void aForeignReadmeIsLeftAlone(@TempDir Path directory) throws IOException {
         Path readme = Files.writeString(directory.resolve("README.md"), "mine");
 
-        assertThat(run("--members 20 --duration 1s --without partition --out", directory.toString())).isEqualTo(2);
+        assertThat(run("--members 20 --duration 1s --without partition --out", directory.toString()))
+                .isEqualTo(2);
         assertThat(readme).hasContent("mine");
     }
 

@@ -75,7 +75,9 @@ public final class NodeProcess implements AutoCloseable {
             String output = new String(Files.readAllBytes(log), UTF_8);
             Matcher ready = READY.matcher(output);
             if (ready.find()) return ready;
-            if (!mayStart) throw new IOException(output.isBlank() ? "a node was stopped while it started" : "a node did not start:\n" + output);
+            if (!mayStart)
+                throw new IOException(
+                        output.isBlank() ? "a node was stopped while it started" : "a node did not start:\n" + output);
         }
     }
 
