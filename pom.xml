@@ -331,12 +331,12 @@
       <modules><module>bench/peers</module></modules>
     </profile>
     <profile>
-      <!-- Only the tests tagged "long": docs/testing.md -->
+      <!-- Only the tests tagged "long": docs/reference/testing.md -->
       <id>long</id>
       <properties><test.groups>long</test.groups><test.excludedGroups/></properties>
     </profile>
     <profile>
-      <!-- With JAZZER_FUZZ=1, a @FuzzTest searches for new inputs instead of replaying its corpus: docs/testing.md -->
+      <!-- With JAZZER_FUZZ=1, a @FuzzTest searches for new inputs instead of replaying its corpus: docs/reference/testing.md -->
       <id>fuzz</id>
       <activation><property><name>env.JAZZER_FUZZ</name></property></activation>
       <properties><jazzer.hooks>true</jazzer.hooks></properties>

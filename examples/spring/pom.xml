@@ -28,7 +28,7 @@
   </dependencies>
   <profiles>
     <profile>
-      <!-- An image of the application, made without Docker: docs/kubernetes.md -->
+      <!-- An image of the application, made without Docker: docs/how-to/kubernetes.md -->
       <id>image</id>
       <properties>
         <jib.goal>buildTar</jib.goal>

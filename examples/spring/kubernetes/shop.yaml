@@ -1,4 +1,4 @@
-# The shop of examples/spring on Kubernetes 1.30 or newer. See docs/kubernetes.md
+# The shop of examples/spring on Kubernetes 1.30 or newer. See docs/how-to/kubernetes.md
 apiVersion: v1
 kind: Service
 metadata:

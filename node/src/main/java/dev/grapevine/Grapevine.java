@@ -893,7 +893,7 @@ public final class Grapevine implements AutoCloseable {
         /**
          * Sets the heap size that the node's queues and buffers are sized for; the default is the JVM's maximum heap, and
          * 1 GiB in the testkit. Each listener's queue holds a sixteenth of it, between 4 and 64 MiB; {@code
-         * docs/runtime.md} lists the other limits. Set it if several nodes share a JVM.
+         * docs/explanation/runtime.md} lists the other limits. Set it if several nodes share a JVM.
          */
         public Builder heapBytes(long bytes) {
             if (bytes <= 0) throw new IllegalArgumentException("heapBytes must be positive: " + bytes);

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A complete node: membership and the protocols above it, over the native wire format ({@code
- * docs/protocols/native.md}). A packet is fully decoded before any of its messages is handled, so a malformed packet is
+ * docs/explanation/protocols/native.md}). A packet is fully decoded before any of its messages is handled, so a malformed packet is
  * only counted and changes nothing.
  */
 public final class NodeMachine implements Machine {

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The messages of replicated state ({@code docs/protocols/state.md}). */
+/** The messages of replicated state ({@code docs/explanation/protocols/state.md}). */
 public sealed interface StateMessage extends Encodable {
     /** A pre-encoded outgoing message. Received messages are always one of the other types. */
     @SuppressWarnings("ArrayRecordComponent") // never compared

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of the membership protocol. Layouts: {@code docs/protocols/native.md}. */
+/** The messages of the membership protocol. Layouts: {@code docs/explanation/protocols/native.md}. */
 public sealed interface Message extends Encodable {
     @Override
     default Message visitFields(Fields f) {

@@ -6,7 +6,7 @@ import dev.grapevine.wire.EncryptionKeys;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks the idle bandwidth stated in docs/protocols/native.md, on a lossless network with a delay of 1 ms. */
+/** Checks the idle bandwidth stated in docs/explanation/protocols/native.md, on a lossless network with a delay of 1 ms. */
 class IdleBudgetTest {
     private static final int HEADER_BYTES = 28; // IPv4 and UDP
 

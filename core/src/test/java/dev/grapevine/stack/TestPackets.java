@@ -16,7 +16,7 @@ final class TestPackets {
         return new TypedMessage(message.type(), message);
     }
 
-    /** Returns what an encrypted packet for this member is bound to, as docs/security.md defines it. */
+    /** Returns what an encrypted packet for this member is bound to, as docs/how-to/security.md defines it. */
     static long identity(Member member) {
         return (long) member.nameTag() << 32 | Hash.mix(member.generation()) >>> 32;
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The promises of docs/protocols/transport.md. No protocol runs above the transport, so none can repair its losses. */
+/** The promises of docs/explanation/protocols/transport.md. No protocol runs above the transport, so none can repair its losses. */
 class TransportTest {
     private static final Partition EVERYWHERE = Partition.split(3, 3);
 

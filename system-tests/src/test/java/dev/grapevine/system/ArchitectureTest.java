@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the dependencies between modules and the purity of protocols, as docs/architecture.md states them. */
+/** Checks the dependencies between modules and the purity of protocols, as docs/explanation/architecture.md states them. */
 class ArchitectureTest {
     /** The modules that each module may depend on, by directory name. Every shipped module needs an entry. */
     private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(

@@ -90,7 +90,7 @@ class DistributionIT {
                 "licenses/THIRD-PARTY.txt",
                 "conf/grapevine.conf",
                 "systemd/grapevine.service",
-                "docs/install.md")) assertThat(home.resolve(file)).isNotEmptyFile();
+                "docs/how-to/install.md")) assertThat(home.resolve(file)).isNotEmptyFile();
         assertThat(home.resolve("completion/grapevine.bash")).content().contains("--print-config", "inspect");
     }
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Kubernetes provider against a real API server, with the permissions that docs/kubernetes.md grants. */
+/** The Kubernetes provider against a real API server, with the permissions that docs/how-to/kubernetes.md grants. */
 @Tag("long")
 class KubernetesSeedsIT {
     private static final Context NODE = new Context("shop", "a", Address.loopback(7946), Duration.ofSeconds(10));
@@ -33,7 +33,7 @@ class KubernetesSeedsIT {
     @BeforeAll
     static void start() throws Exception {
         server = new KubernetesApiServer(folder);
-        String page = Files.readString(Path.of("../docs/kubernetes.md"));
+        String page = Files.readString(Path.of("../docs/how-to/kubernetes.md"));
         for (String object : page.split("```yaml\n")[1].split("```")[0].split("---\n")) {
             String kind = object.split("kind: ")[1].split("\n")[0].toLowerCase(Locale.ROOT);
             String group = kind.startsWith("role") ? "/apis/rbac.authorization.k8s.io/v1/namespaces/default/" : CORE;

@@ -1,5 +1,5 @@
 /**
- * A JUnit extension that runs tests on a simulated cluster, in virtual time, from many seeds ({@code docs/testkit.md}).
+ * A JUnit extension that runs tests on a simulated cluster, in virtual time, from many seeds ({@code docs/how-to/testkit.md}).
  */
 @NullMarked
 package dev.grapevine.testkit;

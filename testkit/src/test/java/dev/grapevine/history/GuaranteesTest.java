@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class GuaranteesTest {
-    private static final Path PAGE = Path.of("../docs/guarantees.md");
+    private static final Path PAGE = Path.of("../docs/reference/guarantees.md");
     private static final Pattern ROW = Pattern.compile("^\\| `([a-z-]+)` \\| (.+) \\|$", Pattern.MULTILINE);
     private static final int SEEDS = 24;
 

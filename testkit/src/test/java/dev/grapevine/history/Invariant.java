@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/** The check for one sentence of {@code docs/guarantees.md}, which cites it by name. */
+/** The check for one sentence of {@code docs/reference/guarantees.md}, which cites it by name. */
 record Invariant(String name, BiConsumer<History, Checks> check) {
     static final List<Invariant> ALL = Stream.of(
                     RingInvariants.ALL,

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Every feature works on every network of {@code docs/networking.md}, and no member is declared failed. */
+/** Every feature works on every network of {@code docs/how-to/networking.md}, and no member is declared failed. */
 class NetworksTest {
     private static final long SEED = Long.getLong("grapevine.seed", 1);
     private static final int NODES = Integer.getInteger("grapevine.nodes", 5);

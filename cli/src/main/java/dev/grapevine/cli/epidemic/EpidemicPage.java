@@ -35,7 +35,7 @@ final class EpidemicPage {
         fields.put("hash of the runs", String.format(Locale.ROOT, "%016x", summary.hash()));
         page.summary(fields);
         page.table("Simulation and theory", List.of("", "mean", "sd of one run", "theory", "section"), rows(result));
-        page.text("Sections refer to docs/simulation/theory.md.").plain("");
+        page.text("Sections refer to docs/explanation/theory.md.").plain("");
         addInfectionCurve(page, result);
         page.histogram(
                 "Runs",

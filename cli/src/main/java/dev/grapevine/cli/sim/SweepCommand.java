@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "  # Trade-offs of the lan profile's probe interval and suspicion timeout",
             "  grapevine sim sweep lan --report lan.html",
-            "  # Your own sweep; see docs/sweeps.md",
+            "  # Your own sweep; see docs/how-to/sweeps.md",
             "  grapevine sim sweep my.conf"
         })
 public final class SweepCommand implements Callable<Integer> {

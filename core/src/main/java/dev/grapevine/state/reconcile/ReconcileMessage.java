@@ -4,7 +4,7 @@ import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import java.util.List;
 
-/** The messages of set reconciliation ({@code docs/protocols/reconciliation.md}). */
+/** The messages of set reconciliation ({@code docs/explanation/protocols/reconciliation.md}). */
 public sealed interface ReconcileMessage extends Encodable {
     /** Largest set that can be reconciled. */
     int MAX_SET = 1 << 26;

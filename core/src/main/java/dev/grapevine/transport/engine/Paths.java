@@ -17,7 +17,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and remembers the carrier and packet size for each member in use ({@code docs/protocols/transport.md}).
+ * Finds and remembers the carrier and packet size for each member in use ({@code docs/explanation/protocols/transport.md}).
  *
  * <p>A packet on a path that was not confirmed recently, or not for its size, carries a probe. Without an ack the
  * <em>check</em> tries smaller sizes, TCP and relays, and sends the packet again on what answers. A path that is worse

@@ -34,7 +34,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the messages of a machine to its peers ({@code docs/protocols/transport.md}). The machine names a member by its
+ * Carries the messages of a machine to its peers ({@code docs/explanation/protocols/transport.md}). The machine names a member by its
  * advertised address and says which {@link Delivery} a message needs. Only the transport knows whether that takes UDP,
  * TCP or a relay, how large a packet may be, and from which address a peer's packets arrive.
  *

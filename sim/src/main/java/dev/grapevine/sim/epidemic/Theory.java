@@ -74,7 +74,7 @@ public final class Theory {
     /**
      * A reference value.
      *
-     * @param section its section in {@code docs/simulation/theory.md}
+     * @param section its section in {@code docs/explanation/theory.md}
      * @param epidemic the epidemic it applies to
      * @param spread the dissemination strategy it applies to
      * @param metric the metric

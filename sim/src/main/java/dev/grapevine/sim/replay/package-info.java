@@ -1,6 +1,6 @@
 /**
  * Deterministic replay: feeds recorded inputs to the same machine code and compares the effects ({@code
- * docs/replay.md}).
+ * docs/how-to/replay.md}).
  */
 @NullMarked
 package dev.grapevine.sim.replay;

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The bounds in a scenario's {@code expect} block, by name. See {@code docs/simulation/scenarios.md}. */
+/** The bounds in a scenario's {@code expect} block, by name. See {@code docs/reference/scenarios.md}. */
 record Expectations(Map<String, Double> limits, boolean exactlyFaulty) {
     private static final List<String> DURATIONS = List.of(
             "joined-within",

@@ -22,15 +22,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles and runs the example in docs/serf-agent.md. */
+/** Compiles and runs the example in docs/how-to/serf-agent.md. */
 @Timeout(120)
 class DocExampleIT {
     private static final String JOINS = "SerfNode.join(\"10.0.0.5\")";
 
     private static String example() throws Exception {
         Matcher snippet = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL)
-                .matcher(Files.readString(Path.of("..", "docs", "serf-agent.md")));
-        assertThat(snippet.find()).as("a Java snippet in docs/serf-agent.md").isTrue();
+                .matcher(Files.readString(Path.of("..", "docs", "how-to", "serf-agent.md")));
+        assertThat(snippet.find()).as("a Java snippet in docs/how-to/serf-agent.md").isTrue();
         String example = snippet.group(1);
         assertThat(example.lines().filter(line -> line.contains("node")))
                 .as("four lines")

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the broadcast comparison at the papers' size and prints the rows of {@code docs/simulation/broadcast.md}. The
+ * Runs the broadcast comparison at the papers' size and prints the rows of {@code docs/explanation/broadcast-comparison.md}. The
  * properties {@code broadcast.nodes} (default 10,000) and {@code grapevine.seed} change the run.
  *
  * <pre>{@code

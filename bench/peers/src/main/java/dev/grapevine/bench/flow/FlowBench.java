@@ -25,8 +25,8 @@ import picocli.CommandLine.Parameters;
         showDefaultValues = true,
         usageHelpWidth = 110)
 public final class FlowBench implements Callable<Integer> {
-    private static final Path PAGE = Path.of("docs/performance.md");
-    private static final Path PUBLISHED = Path.of("docs/performance");
+    private static final Path PAGE = Path.of("docs/reference/performance.md");
+    private static final Path PUBLISHED = Path.of("docs/reference/performance");
     private static final Path SCRATCH = Path.of("bench/peers/target/flow");
     private static final String RATE_PLOT = "rate-by-size.png";
     private static final String LATENCY_PLOT = "latency-by-rate.png";
@@ -54,7 +54,7 @@ public final class FlowBench implements Callable<Integer> {
     @Option(
             names = "--publish",
             description =
-                    "Keep results and plots in docs/performance, and put the tables in docs/performance.md. Otherwise they go to bench/peers/target/flow, where the members' logs are.")
+                    "Keep results and plots in docs/reference/performance, and put the tables in docs/reference/performance.md. Otherwise they go to bench/peers/target/flow, where the members' logs are.")
     private boolean publishes;
 
     @Option(names = "--topic-libraries", split = ",", paramLabel = "NAME", description = "Also: hazelcast, tcp, aeron.")
