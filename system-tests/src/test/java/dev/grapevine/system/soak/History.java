@@ -1,5 +1,6 @@
 package dev.grapevine.system.soak;
 
+import java.util.stream.LongStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
@@ -26,6 +27,7 @@ final class History {
 
     private static final Set<Fault.Kind> UNGRACEFUL = EnumSet.complementOf(EnumSet.of(Fault.Kind.GRACEFUL_RESTART));
     private static final int JOB_PERIOD = 20;
+    private static final int FAILOVER = 6; // the guarantee crash-failover
 
     /** One line of a member's history. */
     private record Entry(Generation process, double time, String kind, String text) {}
@@ -119,9 +121,13 @@ final class History {
     void check(SoakCluster cluster, double start, double stop) throws IOException {
         entries = read(cluster);
         detectCpuStarvation();
+        log(faults.stream().collect(Collectors.groupingBy(Fault::kind, TreeMap::new, Collectors.counting())) + " faults");
+        long steady = LongStream.range((long) start, (long) stop).filter(this::isSteady).count();
+        log(steady + " of " + (long) (stop - start) + " s were steady");
         checkErrors();
         checkTopic();
         checkJobs(start, stop);
+        checkLeases(start, stop);
         checkState(cluster.members(), finalStates(cluster).iterator().next());
         checkResourceUse(start, stop);
     }
@@ -195,6 +201,26 @@ final class History {
         }
         if (expected == 0) violation("no steady period to check: the run was too short, or the host too busy");
         log(expected + " job runs checked");
+    }
+
+    /** No key ever has two owners, and in a steady state each has one. */
+    private void checkLeases(double start, double stop) {
+        List<LeaseSample> all = new ArrayList<>();
+        for (Entry entry : entries("lease")) {
+            String[] fields = entry.text.split(" ");
+            all.add(new LeaseSample(
+                    fields[0], fields[1], Long.parseLong(fields[2]), Long.parseLong(fields[3]) / 1e9, entry.time));
+        }
+        for (String key : SoakMember.LEASED_KEYS) {
+            List<LeaseSample> samples = all.stream().filter(sample -> sample.key().equals(key)).toList();
+            LeaseSample.violations(samples).forEach(this::violation);
+            TreeSet<Double> owned = samples.stream().map(LeaseSample::to).collect(Collectors.toCollection(TreeSet::new));
+            for (double time = start; time < stop; time += FAILOVER)
+                if (isSteady(time) && isSteady(time + FAILOVER) && owned.subSet(time, time + FAILOVER).isEmpty())
+                    violation("key %s had no owner at %.0f s".formatted(key, time - origin));
+        }
+        long tenures = all.stream().map(sample -> sample.key() + sample.token()).distinct().count();
+        log(all.size() + " lease samples checked, with " + tenures + " fencing tokens");
     }
 
     /** Every flushed write is in the converged state. */

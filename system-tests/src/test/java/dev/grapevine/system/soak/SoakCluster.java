@@ -171,6 +171,18 @@ final class SoakCluster implements AutoCloseable {
         return rules;
     }
 
+    /** Silently drops all UDP packets from and to a process, as a firewall does. */
+    void blockUdp(String name) throws IOException, InterruptedException {
+        String drop = "add rule ip soak input ip %s " + addresses.get(name) + " meta l4proto udp drop";
+        run(
+                List.of("nft", "-f", "-"),
+                List.of(
+                        "add table ip soak",
+                        "add chain ip soak input { type filter hook input priority 0; }",
+                        drop.formatted("saddr"),
+                        drop.formatted("daddr")));
+    }
+
     boolean canSkewClocks() {
         return libfaketime.isPresent();
     }
@@ -181,13 +193,17 @@ final class SoakCluster implements AutoCloseable {
     }
 
     private static void ip(List<String> commands) throws IOException, InterruptedException {
-        Process ip = new ProcessBuilder("ip", "-batch", "-")
+        run(List.of("ip", "-batch", "-"), commands);
+    }
+
+    private static void run(List<String> program, List<String> commands) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(program)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        try (var input = ip.outputWriter()) {
+        try (var input = process.outputWriter()) {
             input.write(String.join("\n", commands) + "\n");
         }
-        if (ip.waitFor() != 0) throw new IOException("ip failed on " + commands);
+        if (process.waitFor() != 0) throw new IOException(program.getFirst() + " failed on " + commands);
     }
 
     @Override

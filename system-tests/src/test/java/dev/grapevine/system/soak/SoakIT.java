@@ -13,11 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The soak test: embedded members and agents, one process each, use every feature while a {@link Nemesis} restarts,
  * kills, suspends and partitions them and skews their clocks. {@link History} then checks that nothing was lost or
- * duplicated, and that resource use did not grow. Needs Linux with {@code unshare} and {@code ip}, and libfaketime for
- * clock faults.
+ * duplicated, that no key of a ring had two owners, and that resource use did not grow. One member has no UDP
+ * throughout. Needs Linux with {@code unshare}, {@code ip} and {@code nft}, and libfaketime for clock faults.
  *
  * <pre>
- * scripts/maven -Plong verify -pl system-tests -am -Dit.test=SoakIT -Dfailsafe.failIfNoSpecifiedTests=false
+ * scripts/long-runs soak
  * </pre>
  *
  * Properties: {@code grapevine.minutes} (60), {@code grapevine.members} (20), {@code grapevine.seed} (1), and {@code

@@ -1,5 +1,6 @@
 package dev.grapevine.system.soak;
 
+import dev.grapevine.Ring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.RpcException;
 import dev.grapevine.Service;
@@ -35,6 +36,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SoakMember {
     static final int JOBS = 10;
+    static final List<String> LEASED_KEYS = List.of("a", "b", "c", "d", "e");
 
     private final String name;
     private final String processId;
@@ -63,7 +65,8 @@ public final class SoakMember {
 
     /** Runs until the process ends. */
     public static void main(String[] args) throws Exception {
-        new SoakMember(args[0], args[1], args[2], Path.of(args[3]), Path.of(args[4]), Integer.parseInt(args[5])).run();
+        int size = Integer.parseInt(args[5]);
+        new SoakMember(args[0], args[1], args[2], Path.of(args[3]), Path.of(args[4]), size).run(size - SoakCluster.AGENTS);
     }
 
     private static Topic topic(Grapevine from) {
@@ -80,7 +83,7 @@ public final class SoakMember {
         });
     }
 
-    private void run() throws Exception {
+    private void run(int members) throws Exception {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             stopping = true;
             timer.shutdownNow();
@@ -101,6 +104,9 @@ public final class SoakMember {
         every(10, this::publishAndWrite);
         every(10, this::sendRequests);
         every(10, this::report);
+        Ring leases = node.ring("leases").quorum(members);
+        Executors.newSingleThreadScheduledExecutor()
+                .scheduleWithFixedDelay(() -> sampleLeases(leases), 0, 200, TimeUnit.MILLISECONDS);
         Thread.sleep(Long.MAX_VALUE);
     }
 
@@ -143,6 +149,14 @@ public final class SoakMember {
                 .join();
         node.state().flush().join();
         write("added " + text);
+    }
+
+    /** Goes on during a graceful leave, which is when keys change owners. */
+    private void sampleLeases(Ring ring) {
+        for (String key : LEASED_KEYS) {
+            long before = System.nanoTime();
+            ring.fencingToken(key).ifPresent(token -> write("lease " + processId + " " + key + " " + token + " " + before));
+        }
     }
 
     /** Sends a request to one member, and occasionally a query to all. */

@@ -32,6 +32,8 @@ public final class SoakRun {
         History history = new History();
         try (SoakCluster cluster = new SoakCluster(directory, Integer.getInteger("grapevine.members", 20), initial)) {
             if (!cluster.canSkewClocks()) history.log("libfaketime is not installed: no clock faults");
+            cluster.blockUdp(cluster.members().getLast());
+            history.log(cluster.members().getLast() + " has no UDP");
             Nemesis nemesis = new Nemesis(cluster, history, Long.getLong("grapevine.seed", 1));
             nemesis.startAll();
             double start = History.now();
