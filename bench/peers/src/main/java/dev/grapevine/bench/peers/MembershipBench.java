@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Compares libraries with many members in one process, from a cold start: join time, idle cost and failure detection.
@@ -29,8 +30,10 @@ public final class MembershipBench {
         this.members = members;
     }
 
-    /** Arguments: number of members (50), then libraries (all). */
-    public static void main(String[] arguments) throws Exception {
+    /** Arguments: number of members (50), then libraries (all); {@code --publish} records the result for the docs. */
+    public static void main(String[] all) throws Exception {
+        boolean publish = List.of(all).contains("--publish");
+        String[] arguments = Stream.of(all).filter(a -> !a.equals("--publish")).toArray(String[]::new);
         int members = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 50;
         if (arguments.length > 1 && arguments[1].equals("alone")) {
             new MembershipBench(members).measure(arguments[2]);
@@ -40,6 +43,7 @@ public final class MembershipBench {
         Map<String, Map<String, Double>> results = new LinkedHashMap<>();
         for (String library : libraries) results.put(library, run(members, library));
         print(members, results);
+        if (publish) MembershipResults.of(List.of(all), members, results).publish();
     }
 
     private static Map<String, Double> run(int members, String library) throws IOException, InterruptedException {

@@ -1,0 +1,5 @@
+/** Generates the pictures and tables of the README and the docs. {@code scripts/figures} runs it. */
+@NullMarked
+package dev.grapevine.figures;
+
+import org.jspecify.annotations.NullMarked;
