@@ -32,6 +32,7 @@
     <module>examples/spring</module>
     <module>examples/dynamo</module>
     <module>bench</module>
+    <module>docs-tests</module>
     <module>system-tests</module>
   </modules>
 
@@ -62,6 +63,7 @@
     <spring-boot.version>4.2.0</spring-boot.version>
     <spring-cloud.version>5.1.0</spring-cloud.version> <!-- of Spring Cloud Commons -->
     <assertj.version>3.27.6</assertj.version>
+    <commonmark.version>0.29.0</commonmark.version>
     <picocli.version>4.7.7</picocli.version>
     <pgjdbc.version>42.7.14</pgjdbc.version>
     <h2.version>2.5.252</h2.version>
