@@ -65,8 +65,7 @@ public final class SoakMember {
 
     /** Runs until the process ends. */
     public static void main(String[] args) throws Exception {
-        int size = Integer.parseInt(args[5]);
-        new SoakMember(args[0], args[1], args[2], Path.of(args[3]), Path.of(args[4]), size).run(size - SoakCluster.AGENTS);
+        new SoakMember(args[0], args[1], args[2], Path.of(args[3]), Path.of(args[4]), Integer.parseInt(args[5])).run();
     }
 
     private static Topic topic(Grapevine from) {
@@ -83,7 +82,7 @@ public final class SoakMember {
         });
     }
 
-    private void run(int members) throws Exception {
+    private void run() throws Exception {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             stopping = true;
             timer.shutdownNow();
@@ -104,7 +103,7 @@ public final class SoakMember {
         every(10, this::publishAndWrite);
         every(10, this::sendRequests);
         every(10, this::report);
-        Ring leases = node.ring("leases").quorum(members);
+        Ring leases = node.ring("scheduler"); // which has a quorum
         Executors.newSingleThreadScheduledExecutor()
                 .scheduleWithFixedDelay(() -> sampleLeases(leases), 0, 200, TimeUnit.MILLISECONDS);
         Thread.sleep(Long.MAX_VALUE);
