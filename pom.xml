@@ -86,6 +86,7 @@
     <jedis.version>8.0.2</jedis.version>
     <lettuce.version>7.8.0.RELEASE</lettuce.version>
     <jib.version>3.5.2</jib.version>
+    <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
     <error-prone.version>2.52.0</error-prone.version>
     <!--
@@ -115,6 +116,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.101.0</palantir-java-format.version>
     <!-- Programs from conda-forge that tests run against: scripts/conda-program -->
+    <actionlint.version>1.7.12</actionlint.version>
     <consul.version>1.7.3</consul.version>
     <coredns.version>1.8.4</coredns.version>
     <etcd.version>3.4.16</etcd.version>
