@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class GuaranteesTest {
     private static final Path PAGE = Path.of("../docs/reference/guarantees.md");
-    private static final Pattern ROW = Pattern.compile("^\\| `([a-z-]+)` \\| (.+) \\|$", Pattern.MULTILINE);
+    private static final Pattern ROW = Pattern.compile("^\\| \\[`([a-z-]+)`]\\[(\\w+)] \\| (.+) \\|$", Pattern.MULTILINE);
     private static final int SEEDS = 24;
 
     @Test
@@ -64,13 +64,26 @@ class GuaranteesTest {
     void thePageHasOneSentenceForEachInvariant() throws IOException {
         Map<String, String> sentences = new LinkedHashMap<>();
         for (Matcher row = ROW.matcher(Files.readString(PAGE)); row.find(); )
-            assertThat(sentences.put(row.group(1), row.group(2)))
+            assertThat(sentences.put(row.group(1), row.group(3)))
                     .as("an earlier row for " + row.group(1))
                     .isNull();
 
         assertThat(sentences.keySet()).containsExactlyInAnyOrderElementsOf(names());
         assertThat(sentences.values())
                 .allSatisfy(text -> assertThat(text).endsWith(".").doesNotContain(". "));
+    }
+
+    @Test
+    void eachSentenceLinksToTheFileThatDefinesItsInvariant() throws IOException {
+        String page = Files.readString(PAGE);
+        for (Matcher row = ROW.matcher(page); row.find(); ) {
+            Matcher link = Pattern.compile("(?m)^\\[" + row.group(2) + "]: (.+)$").matcher(page);
+            assertThat(link.find()).as("the target of [%s]", row.group(2)).isTrue();
+            String source = Files.readString(PAGE.resolveSibling(link.group(1))).replaceAll("\\s", "");
+            assertThat(source.contains("newInvariant(\"" + row.group(1) + "\","))
+                    .as("%s defines %s", link.group(1), row.group(1))
+                    .isTrue();
+        }
     }
 
     private static List<String> names() {
