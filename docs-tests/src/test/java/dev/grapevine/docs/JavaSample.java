@@ -14,36 +14,45 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 import org.commonmark.node.FencedCodeBlock;
+import org.commonmark.node.Node;
 
 /**
  * A Java code block as a compilation unit, with the block's line numbers.
  *
- * <p>A block that starts with an import and declares a top-level class must compile by itself. Any other block consists
- * of statements or of class members. It gets its imports and free variables from {@code samples/all.txt} and from the
- * file that is named after its page, such as {@code samples/docs/how-to/grpc.txt}. {@code { ... }} stands for a body.
+ * <p>A block that starts with an import and declares a top-level class or record is a whole file. It sees the other files
+ * of its page, and the first if several have one name.
+ *
+ * <p>Any other block consists of statements or of class members. It gets its imports and free variables from {@code
+ * samples/all.txt} and from the file that is named after its page, such as {@code samples/docs/how-to/grpc.txt}. {@code
+ * { ... }} stands for a body.
  */
 final class JavaSample extends SimpleJavaFileObject {
     static final Path CONTEXTS = Path.of("docs-tests", "src", "test", "resources", "samples");
     private static final Pattern IMPORT = Pattern.compile("(?m)^import .*;");
-    private static final Pattern CLASS = Pattern.compile("(?m)^(?:public |final )*class (\\w+)");
+    private static final Pattern CLASS = Pattern.compile("(?m)^(?:public |final )*(?:class|record) (\\w+)");
 
     private final Path page;
     private final int fenceLine;
     private final String source;
 
     private JavaSample(Path page, int fenceLine, String className, String source) {
+        this(page, fenceLine, className, source, false);
+    }
+
+    private JavaSample(Path page, int fenceLine, String className, String source, boolean isShared) {
         super(URI.create("sample:/" + page + "/" + fenceLine + "/" + className + ".java"), Kind.SOURCE);
         this.page = page;
         this.fenceLine = fenceLine;
-        // A package of its own, since several samples may declare the same class.
-        this.source = "package " + page.toString().replaceAll("\\W", "_") + fenceLine + "; " + source;
+        // Unless shared, a package of its own, since several samples may declare the same class.
+        this.source = "package " + page.toString().replaceAll("\\W", "_") + (isShared ? "" : fenceLine) + "; " + source;
     }
 
     static JavaSample of(Path page, FencedCodeBlock block) {
         int line = Page.lineOf(block);
         String code = block.getLiteral().replace("{ ... }", "{ throw new UnsupportedOperationException(); }");
         Matcher declared = CLASS.matcher(code);
-        if (code.startsWith("import ") && declared.find()) return new JavaSample(page, line, declared.group(1), code);
+        if (code.startsWith("import ") && declared.find())
+            return new JavaSample(page, line, declared.group(1), code, !isDeclaredBefore(block, declared.group(1)));
 
         String context = Repository.read(CONTEXTS.resolve("all.txt"));
         if (Files.exists(Repository.ROOT.resolve(contextOf(page)))) context += Repository.read(contextOf(page));
@@ -58,6 +67,15 @@ final class JavaSample extends SimpleJavaFileObject {
         if (statements.parses()) return statements;
         JavaSample members = new JavaSample(page, line, "Sample", head + body + tail);
         return members.parses() ? members : statements;
+    }
+
+    private static boolean isDeclaredBefore(FencedCodeBlock block, String name) {
+        for (Node node = block.getPrevious(); node != null; node = node.getPrevious()) {
+            if (!(node instanceof FencedCodeBlock earlier)) continue;
+            Matcher declared = CLASS.matcher(earlier.getLiteral());
+            if (declared.find() && declared.group(1).equals(name)) return true;
+        }
+        return false;
     }
 
     static Path contextOf(Path page) {
