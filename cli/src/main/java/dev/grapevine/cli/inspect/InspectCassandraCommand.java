@@ -55,7 +55,7 @@ public final class InspectCassandraCommand implements Callable<Integer> {
             names = "--bind",
             paramLabel = "ADDRESS[:PORT]",
             description =
-                    "Where to listen for the nodes' responses (default: the first free port from 7610). A node keeps 51 MBeans for each address and port that it has seen..")
+                    "Where to listen for the nodes' responses (default: the first free port from 7610). A node keeps 51 MBeans for each address and port that it has seen.")
     private @Nullable String bind;
 
     @Option(
