@@ -13,7 +13,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the records of a recording ({@code docs/how-to/replay.md}). Datagrams, streams and ticks allocate only the returned
+ * Writes the records of a recording ({@code docs/reference/recording-format.md}). Datagrams, streams and ticks allocate only the returned
  * view. Not thread-safe.
  *
  * <pre>

@@ -173,7 +173,7 @@ class ConsulClientsIT {
         }
     }
 
-    /** The application runs beside a third agent, which is then killed: DNS must drop it within 3 s (docs/how-to/agent.md). */
+    /** The application runs beside a third agent, which is then killed: DNS must drop it within 3 s (docs/reference/agent.md). */
     @ParameterizedTest(name = "Spring Boot {0}")
     @CsvSource({"3.5.16, web, 4.3.0", "4.2.0, webmvc, 5.1.0"})
     void springCloudConsul(String boot, String web, String cloud) throws Exception {
