@@ -15,8 +15,8 @@ import picocli.CommandLine.ParameterException;
 /** Parses every {@code grapevine} command line in a code block with the program's own parser, without running it. */
 class CommandLinesTest {
     /** The arguments end at a comment, a shell operator, or the two spaces that precede an explanation. */
-    private static final Pattern COMMAND =
-            Pattern.compile("\\s*(?:\\$ )?(?:[A-Z_]+=\\S+ )*(?:\\S*/)?grapevine ((?:--)?[a-z].*?)(?:  .*| [#&|>].*|;.*)?");
+    private static final Pattern COMMAND = Pattern.compile(
+            "\\s*(?:\\$ )?(?:[A-Z_]+=\\S+ )*(?:\\S*/)?grapevine ((?:--)?[a-z].*?)(?:  .*| [#&|>].*|;.*)?");
 
     private static final Pattern WORD = Pattern.compile("'([^']*)'|\"([^\"]*)\"|(\\S+)");
 
@@ -28,7 +28,8 @@ class CommandLinesTest {
         for (Page page : Page.ALL) {
             for (FencedCodeBlock block : page.all(FencedCodeBlock.class).toList()) {
                 if (block.getInfo().equals("mermaid")) continue;
-                for (String line : block.getLiteral().replaceAll(" *\\\\\n *", " ").lines().toList()) {
+                for (String line :
+                        block.getLiteral().replaceAll(" *\\\\\n *", " ").lines().toList()) {
                     Matcher command = COMMAND.matcher(line);
                     // serf parses its flags as Go does, not with picocli.
                     if (!command.matches() || command.group(1).startsWith("serf ")) continue;
@@ -36,7 +37,8 @@ class CommandLinesTest {
                     try {
                         program.parseArgs(words(command.group(1)));
                     } catch (ParameterException e) {
-                        errors.add(page.path() + ":" + Page.lineOf(block) + ": " + command.group(1) + ": " + e.getMessage());
+                        errors.add(page.path() + ":" + Page.lineOf(block) + ": " + command.group(1) + ": "
+                                + e.getMessage());
                     }
                 }
             }

@@ -31,8 +31,9 @@ class ExternalLinksIT {
         HttpRequest request = HttpRequest.newBuilder(URI.create(link.destination()))
                 .timeout(Duration.ofSeconds(30))
                 .build();
-        try (HttpClient client =
-                HttpClient.newBuilder().followRedirects(HttpClient.Redirect.ALWAYS).build()) {
+        try (HttpClient client = HttpClient.newBuilder()
+                .followRedirects(HttpClient.Redirect.ALWAYS)
+                .build()) {
             // Publishers of papers answer programs with 403 or 429, which says nothing about the link.
             assertThat(client.send(request, BodyHandlers.discarding()).statusCode())
                     .as(link.toString())

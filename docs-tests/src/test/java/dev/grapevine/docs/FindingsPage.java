@@ -10,7 +10,8 @@ final class FindingsPage {
     private FindingsPage() {}
 
     static Markdown render() {
-        Markdown page = new Markdown().block("# Findings in other systems").block("""
+        Markdown page =
+                new Markdown().block("# Findings in other systems").block("""
                 Surprising behavior of related systems. Each script reproduces one case on your machine; its header names the
                 versions, what it needs, and the output that was seen. The build does not run them.
                 """).table("script", "what it shows");

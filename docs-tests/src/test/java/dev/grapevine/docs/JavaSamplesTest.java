@@ -47,7 +47,8 @@ class JavaSamplesTest {
     }
 
     private static String describe(Diagnostic<? extends JavaFileObject> error) {
-        String location = error.getSource() instanceof JavaSample sample ? sample.locate(error.getLineNumber()) : "javac";
+        String location =
+                error.getSource() instanceof JavaSample sample ? sample.locate(error.getLineNumber()) : "javac";
         return location + ": " + error.getMessage(Locale.ROOT);
     }
 }

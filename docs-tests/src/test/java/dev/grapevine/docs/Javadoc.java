@@ -35,8 +35,8 @@ record Javadoc(DocTrees trees, TreePath path) {
         String file = module + "/src/main/java/" + type.getName().replace('.', '/') + ".java";
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
-            JavacTask task = (JavacTask)
-                    compiler.getTask(null, files, null, null, null, files.getJavaFileObjects(Repository.ROOT.resolve(file)));
+            JavacTask task = (JavacTask) compiler.getTask(
+                    null, files, null, null, null, files.getJavaFileObjects(Repository.ROOT.resolve(file)));
             TreePath unit = new TreePath(task.parse().iterator().next());
             Tree declaration = unit.getCompilationUnit().getTypeDecls().getFirst();
             return new Javadoc(DocTrees.instance(task), new TreePath(unit, declaration));

@@ -21,7 +21,8 @@ final class MetricsPage {
     private MetricsPage() {}
 
     static Markdown render() {
-        Markdown page = new Markdown().block("# Metrics").block("""
+        Markdown page =
+                new Markdown().block("# Metrics").block("""
                 `new GrapevineMetrics(node).bindTo(registry)`, from `grapevine-micrometer`, registers these meters, and so does the
                 [Spring Boot starter](../how-to/spring.md#actuator). The [agent](../how-to/agent.md) serves them at
                 `/v1/agent/metrics?format=prometheus`. Each also has the tag `node`.

@@ -28,11 +28,7 @@ final class Repository {
 
     private static Stream<Path> filesIn(Path directory) {
         try (Stream<Path> entries = Files.list(directory)) {
-            return entries
-                    .filter(entry -> !SKIPPED.contains(entry.getFileName().toString()))
-                    .sorted()
-                    .toList()
-                    .stream()
+            return entries.filter(entry -> !SKIPPED.contains(entry.getFileName().toString())).sorted().toList().stream()
                     .flatMap(entry -> Files.isDirectory(entry) ? filesIn(entry) : Stream.of(entry));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -100,12 +100,15 @@ final class SettingsPage {
         Field defaults = Settings.class.getDeclaredField("DEFAULTS");
         defaults.setAccessible(true);
         String section = "";
-        for (String line : defaults.get(null).toString().lines().map(String::strip).toList()) {
+        for (String line :
+                defaults.get(null).toString().lines().map(String::strip).toList()) {
             if (line.endsWith(" {")) section = line.replace(" {", ".");
             else if (line.equals("}")) section = "";
             else {
                 Matcher setting = AGENT_SETTING.matcher(line);
-                assertThat(setting.matches()).as("a setting with a comment: %s", line).isTrue();
+                assertThat(setting.matches())
+                        .as("a setting with a comment: %s", line)
+                        .isTrue();
                 page.row(code(section + setting.group(1)), code(setting.group(2)), Markdown.escape(setting.group(3)));
             }
         }

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 class GuaranteesTest {
     private static final Path PAGE = Path.of("../docs/reference/guarantees.md");
-    private static final Pattern ROW = Pattern.compile("^\\| \\[`([a-z-]+)`]\\[(\\w+)] \\| (.+) \\|$", Pattern.MULTILINE);
+    private static final Pattern ROW =
+            Pattern.compile("^\\| \\[`([a-z-]+)`]\\[(\\w+)] \\| (.+) \\|$", Pattern.MULTILINE);
     private static final int SEEDS = 24;
 
     @Test
@@ -77,7 +78,8 @@ class GuaranteesTest {
     void eachSentenceLinksToTheFileThatDefinesItsInvariant() throws IOException {
         String page = Files.readString(PAGE);
         for (Matcher row = ROW.matcher(page); row.find(); ) {
-            Matcher link = Pattern.compile("(?m)^\\[" + row.group(2) + "]: (.+)$").matcher(page);
+            Matcher link =
+                    Pattern.compile("(?m)^\\[" + row.group(2) + "]: (.+)$").matcher(page);
             assertThat(link.find()).as("the target of [%s]", row.group(2)).isTrue();
             String source = Files.readString(PAGE.resolveSibling(link.group(1))).replaceAll("\\s", "");
             assertThat(source.contains("newInvariant(\"" + row.group(1) + "\","))
