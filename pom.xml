@@ -49,9 +49,9 @@
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs> <!-- Failsafe does not read skipTests -->
     <test-jar.phase>package</test-jar.phase>
-    <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong. -->
+    <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong, those tagged "nightly" with -Pnightly. -->
     <test.groups/>
-    <test.excludedGroups>long</test.excludedGroups>
+    <test.excludedGroups>long,nightly</test.excludedGroups>
     <jazzer.hooks>false</jazzer.hooks> <!-- only fuzzing needs them, and they slow down every later test in the JVM -->
     <jacoco.skip>true</jacoco.skip> <!-- see the profile "coverage" -->
     <jacoco.agent/> <!-- set by JaCoCo -->
@@ -86,7 +86,7 @@
     <jedis.version>8.0.2</jedis.version>
     <lettuce.version>7.8.0.RELEASE</lettuce.version>
     <jib.version>3.5.2</jib.version>
-    <japicmp.version>0.27.0</japicmp.version>
+    <japicmp.version>0.26.1</japicmp.version> <!-- 0.27.0 has no executable jar -->
     <jmh.version>1.37</jmh.version>
     <error-prone.version>2.52.0</error-prone.version>
     <!--
@@ -353,6 +353,7 @@
     <profile>
       <!-- Large seed counts, and new random seeds in each run. A failing test names its seed. -->
       <id>nightly</id>
+      <properties><test.excludedGroups>long</test.excludedGroups></properties>
       <build>
         <plugins>
           <plugin>

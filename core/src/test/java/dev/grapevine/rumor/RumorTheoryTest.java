@@ -9,6 +9,7 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -94,6 +95,7 @@ class RumorTheoryTest {
         "1000, PULL, 1, 9.91, 1.28, 10",
         "1000, PUSH_PULL, 1, 6.25, 0.43, 10",
     })
+    @Tag("nightly")
     void periodsWithRandomPhaseMatchSimulation(
             int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
         int runs = runs(nightlyRuns);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.TestRuns;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,6 +19,7 @@ class ManyRestartsTest {
     private final StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL), 1);
 
     @Test
+    @Tag("nightly")
     void nothingGrowsWithTheNumberOfRestarts() {
         cluster.checkInvariants = false;
         cluster.restartFromDisk(1);

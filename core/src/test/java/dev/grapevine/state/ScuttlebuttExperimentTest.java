@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -91,6 +92,7 @@ class ScuttlebuttExperimentTest {
 
     // Updates arrive some seconds late, and all have arrived soon after the last write.
     @Test
+    @Tag("nightly")
     void writesArriveSlowlyIfTheBudgetIsTooSmall() {
         List<Sample> samples = run(NODES, 2048, 1, 150);
         double mean = 0;

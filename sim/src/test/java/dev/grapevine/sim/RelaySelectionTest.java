@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that indirect probes use network coordinates to prefer relays on the path to the target. */
@@ -78,6 +79,7 @@ class RelaySelectionTest {
     }
 
     @Test
+    @Tag("nightly")
     void nearbyRelaysAnswerFasterThanRandomOnes() {
         double random = 0;
         double near = 0;

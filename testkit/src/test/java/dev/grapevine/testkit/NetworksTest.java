@@ -10,6 +10,7 @@ import dev.grapevine.sim.Link;
 import dev.grapevine.transport.TransportMode;
 import java.time.Duration;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -71,6 +72,7 @@ class NetworksTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("nightly")
     void aRunningClusterWorksAMinuteAfterTheNetworkChanges(Network network) {
         tourAfterChange(network, TransportMode.AUTO, Profile.LAN, Duration.ofMinutes(1));
     }

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs a large encrypted cluster through joins under loss, churn, key rotation under load, and a partition, checking
  * invariants after every effect. 100 nodes by default; set {@code -Dserf.nodes=1000} for more.
  */
+@Tag("nightly")
 class LargeClusterTest {
     private static final int NODES = Integer.getInteger("serf.nodes", 100);
     private static final Bytes FIRST = Bytes.hex("000102030405060708090a0b0c0d0e0f");

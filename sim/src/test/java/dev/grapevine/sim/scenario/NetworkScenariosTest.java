@@ -4,15 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class NetworkScenariosTest {
     @ParameterizedTest(name = "seed {0}, {1}")
-    @CsvSource({"1, ipv4", "2, ipv4", "3, ipv4", "4, ipv4", "5, ipv6", "6, dual", "7, mixed", "8, mixed"})
+    @CsvSource({"1, ipv4", "5, ipv6", "6, dual", "7, mixed"})
     void writesArriveAndNoMemberFails(long seed, String ip) {
         assertThat(violations("networks", seed, Map.of("network.ip", ip))).isEmpty();
+    }
+
+    @Tag("nightly")
+    @ParameterizedTest(name = "seed {0}, {1}")
+    @CsvSource({"2, ipv4", "3, ipv4", "4, ipv4", "8, mixed"})
+    void alsoWithMoreSeeds(long seed, String ip) {
+        writesArriveAndNoMemberFails(seed, ip);
     }
 
     @ParameterizedTest

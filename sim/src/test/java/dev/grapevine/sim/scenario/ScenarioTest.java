@@ -46,8 +46,12 @@ class ScenarioTest {
         assertThat(scenario.nodes()).isPositive();
     }
 
+    static LongStream leaseSeeds() {
+        return TestRuns.seeds(1, 4, 10);
+    }
+
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
+    @MethodSource("leaseSeeds")
     void noKeyHasTwoOwnersUnderRandomFaults(long seed) {
         assertThat(new ScenarioRun(Scenario.read("leases", seed, Map.of()))
                         .run()

@@ -10,11 +10,14 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests name conflicts between our agent and Serf, with voters of both kinds. */
 @Tag("serf")
+@Execution(ExecutionMode.CONCURRENT)
 class NameConflictIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final Duration FAILURE_TIMEOUT = Duration.ofSeconds(120);

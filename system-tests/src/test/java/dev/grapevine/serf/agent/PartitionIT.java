@@ -11,11 +11,14 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests partitions and mDNS discovery between our agents and Serf, each in its own network namespace. */
 @Tag("serf")
+@Execution(ExecutionMode.CONCURRENT)
 class PartitionIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration FAILURE_TIMEOUT = Duration.ofSeconds(120);
