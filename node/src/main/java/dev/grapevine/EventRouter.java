@@ -75,6 +75,11 @@ final class EventRouter implements MachineObserver {
     }
 
     @Override
+    public void beforeCompletion() {
+        publishMembership(); // or a quick caller would read a member list without its own change
+    }
+
+    @Override
     public boolean afterInput() {
         long current = machine.membership().self().generation();
         if (current != generation) generation = current;

@@ -12,6 +12,9 @@ public interface MachineObserver {
         return true;
     }
 
+    /** Called before a command's caller learns of its success; the machine may be read here. */
+    default void beforeCompletion() {}
+
     /**
      * Called after an input and its effects; the machine may be read here.
      *

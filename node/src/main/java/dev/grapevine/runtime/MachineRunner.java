@@ -240,7 +240,10 @@ final class MachineRunner implements LoopHandler {
             case Effect.Publish(Event event) -> {
                 if (observer.wants(event)) dispatcher.put(event);
             }
-            case Effect.Complete(long id, Object result) -> complete(pendingCommands.remove(id), result);
+            case Effect.Complete(long id, Object result) -> {
+                observer.beforeCompletion();
+                complete(pendingCommands.remove(id), result);
+            }
             case Effect.Reject(long id, String reason) ->
                 complete(pendingCommands.remove(id), new RejectedException(reason));
             case Effect.Resolve(String host, int port) -> loop.resolve(this, host, port);
