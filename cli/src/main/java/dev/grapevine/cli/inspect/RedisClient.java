@@ -190,6 +190,8 @@ final class RedisClient {
         String reason = String.valueOf(cause.getMessage()).replaceFirst("\\.$", "");
         if (reason.startsWith("NOAUTH")) return reason + "; set the password in REDISCLI_AUTH";
         if (reason.startsWith("WRONGPASS")) return reason + "; check --user and REDISCLI_AUTH";
+        if (reason.contains("cluster support disabled"))
+            return reason + "; give a server of a Redis Cluster, not a standalone one";
         if (cause instanceof CertPathBuilderException)
             return "its certificate is not trusted; give its authority with --cacert";
         if (cause instanceof CertificateException && reason.startsWith("No "))

@@ -60,6 +60,18 @@ class UnusualResponsesIT {
     }
 
     @Test
+    void aStandaloneServerIsExplained() throws Exception {
+        try (ServerSocket node = listen()) {
+            respondWith(node, "-ERR This instance has cluster support disabled\r\n");
+            StringWriter err = new StringWriter();
+
+            Main.run(new PrintWriter(Writer.nullWriter()), new PrintWriter(err), "inspect", "redis", name(node), "--once");
+
+            assertThat(err.toString()).contains("not a standalone one");
+        }
+    }
+
+    @Test
     void errorMessagesCannotInjectTerminalEscapes() throws Exception {
         try (ServerSocket node = listen()) {
             respond(node, "\u001b]0;title\u0007");
@@ -105,7 +117,11 @@ class UnusualResponsesIT {
 
     /** Responds to every command with this text. */
     private static void respond(ServerSocket port, String text) {
-        byte[] response = ("$" + text.length() + "\r\n" + text + "\r\n").getBytes(UTF_8);
+        respondWith(port, "$" + text.length() + "\r\n" + text + "\r\n");
+    }
+
+    private static void respondWith(ServerSocket port, String resp) {
+        byte[] response = resp.getBytes(UTF_8);
         Thread.ofPlatform().daemon().start(() -> {
             while (!port.isClosed())
                 try (Socket client = port.accept()) {
