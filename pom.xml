@@ -133,6 +133,8 @@
     <surefire.version>3.6.1</surefire.version>
     <jacoco.version>0.8.16</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
+    <pitest.version>1.30.2</pitest.version>
+    <lincheck.version>3.7</lincheck.version>
   </properties>
 
   <dependencyManagement>
@@ -188,6 +190,8 @@
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
       <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><version>${jazzer.version}</version></dependency>
+      <dependency><groupId>org.pitest</groupId><artifactId>pitest-entry</artifactId><version>${pitest.version}</version></dependency>
+      <dependency><groupId>org.jetbrains.lincheck</groupId><artifactId>lincheck</artifactId><version>${lincheck.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 

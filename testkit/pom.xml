@@ -14,5 +14,6 @@
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.pitest</groupId><artifactId>pitest-entry</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>
