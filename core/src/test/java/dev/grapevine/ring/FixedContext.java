@@ -1,0 +1,113 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.OpenRing;
+import dev.grapevine.protocol.MemberSnapshot;
+import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.swim.Members;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** The context of a ring on the first of the listed members, at a time that the test sets. */
+final class FixedContext implements RingContext, ProtocolContext {
+    static final long RING = 7;
+
+    final List<Member> members = new ArrayList<>();
+    final List<RingMessage.Body> sent = new ArrayList<>();
+    long nowNanos;
+    boolean isAwaitingSeeds;
+    private final RandomGenerator random = Members.random(1);
+
+    static Member participant(int id, int expected, int weight) {
+        return Members.member(id).withRings(List.of(new OpenRing(RING, expected, weight)));
+    }
+
+    RingMembers ringMembers() {
+        return RingMembers.of(RING, members);
+    }
+
+    @Override
+    public ProtocolContext node() {
+        return this;
+    }
+
+    @Override
+    public long ringId() {
+        return RING;
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return random;
+    }
+
+    @Override
+    public void send(Address to, RingMessage.Body message) {
+        sent.add(message);
+    }
+
+    @Override
+    public long persistedToken() {
+        return 0;
+    }
+
+    @Override
+    public boolean ensurePersisted(long token) {
+        return true;
+    }
+
+    @Override
+    public long nowNanos() {
+        return nowNanos;
+    }
+
+    @Override
+    public long epochMillis() {
+        return nowNanos / 1_000_000;
+    }
+
+    @Override
+    public Member self() {
+        return members.getFirst();
+    }
+
+    @Override
+    public Member member(String name) {
+        return members.stream()
+                .filter(member -> member.name().equals(name))
+                .findAny()
+                .orElse(null);
+    }
+
+    @Override
+    public int liveMembers() {
+        return (int) members.stream().filter(Member::isLive).count();
+    }
+
+    @Override
+    public boolean isAwaitingSeeds() {
+        return isAwaitingSeeds;
+    }
+
+    @Override
+    public List<Address> samplePeers(int count) {
+        return List.of();
+    }
+
+    @Override
+    public MemberSnapshot snapshot() {
+        return MemberSnapshot.of(members, selfName());
+    }
+
+    @Override
+    public MemberSnapshot freshSnapshot() {
+        return snapshot();
+    }
+
+    @Override
+    public int maxDatagramBytes() {
+        return 1_200;
+    }
+}

@@ -1,0 +1,93 @@
+package dev.grapevine.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.MalformedPacketException;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Rules of replicated state that whole-cluster tests reach seldom or late. */
+@Tag("mutation")
+class ReplicaRulesTest {
+    private static final Origin WRITER = new Origin("a", 1, true);
+
+    @Test
+    void aCounterCountsEachRunOnceWhileFoldedRunsStillExist() {
+        StateStore store = new StateStore();
+        StateKey base = CounterState.baseKey("hits", "a");
+        for (int run = 1; run <= 12; run++) {
+            store.put(WRITER, CounterState.keyFor(store, base, run), null, Value.of(CounterState.add(null, run, 1)), 0);
+            byte[] folded = CounterState.fold(store, base, run);
+            if (folded != null) store.put(WRITER, base, null, Value.of(folded), 0);
+            assertThat(CounterState.value(store, "hits")).isEqualTo(run);
+        }
+        assertThat(CounterState.foldedRuns(store, base)).hasSize(4);
+    }
+
+    @Test
+    void aRangeAheadOfAGapCountsLaterOnlyIfItIsSelfContained() {
+        OriginLog log = new OriginLog(WRITER);
+        log.advance(2, 4, 0);
+        log.advance(4, 6, 9);
+        assertThat(log.complete).isZero();
+        log.advance(0, 2, 0);
+        assertThat(log.complete).isEqualTo(4);
+    }
+
+    @Test
+    void aWriteIsNotReportedAsReplicatedUntilItsLargeValueHasArrived() {
+        StateKey key = StateKey.shared("m", "k");
+        OriginLog log = new OriginLog(WRITER);
+        log.hold(key);
+        log.move(1, 0, 3);
+        log.markComplete(3);
+        assertThat(log.visibleVersion()).isZero();
+        assertThat(log.release(key)).isTrue();
+        assertThat(log.visibleVersion()).isEqualTo(3).isEqualTo(log.lastVersion());
+    }
+
+    @Test
+    void onlyLargeValuesOfSharedKeysAreStoredAsShared() {
+        Value large = Value.of(new byte[1 << 20]);
+        StateStore store = new StateStore();
+        store.put(WRITER, StateKey.shared("m", "k"), null, large, 0);
+        assertThat(store.largeValues.isShared(large.id())).isTrue();
+    }
+
+    @Test
+    void aKeyBeyondLatin1KeepsItsName() {
+        assertThat(PackedEntry.name(PackedEntry.packName("ключ"))).isEqualTo("ключ");
+    }
+
+    @Test
+    void aTableThatGrowsFindsEveryRowWithFewComparisons() {
+        int[] comparisons = {0};
+        RowTable<Integer, Integer> table = new RowTable<>() {
+            @Override
+            boolean hasKey(Integer row, Integer key) {
+                comparisons[0]++;
+                return row.equals(key);
+            }
+
+            @Override
+            int hashOfKeyIn(Integer row) {
+                return row * 0x9E37_79B9;
+            }
+        };
+        for (int key = 0; key < 100; key++) table.add(table.hashOfKeyIn(key), key);
+        for (int key = 0; key < 100; key++)
+            assertThat(table.get(table.hashOfKeyIn(key), key)).isEqualTo(key);
+        assertThat(comparisons[0]).isEqualTo(100);
+    }
+
+    @Test
+    void aVersionVectorThatNamesAnOriginTwiceIsMalformed() {
+        Fields out = Fields.growingWriter();
+        for (int i = 0; i < 2; i++) VersionVector.of(WRITER, 1).visitFields(out, 1);
+        assertThatThrownBy(() -> VersionVector.EMPTY.visitFields(Fields.reader(ByteBuffer.wrap(out.toByteArray())), 2))
+                .isInstanceOf(MalformedPacketException.class);
+    }
+}
