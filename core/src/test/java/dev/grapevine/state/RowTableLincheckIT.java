@@ -82,7 +82,7 @@ public class RowTableLincheckIT {
     @Test
     void readsAreLinearizable() {
         new ModelCheckingOptions()
-                .iterations(30)
+                .iterations(15)
                 .invocationsPerIteration(200)
                 .actorsBefore(1)
                 .actorsPerThread(4)

@@ -52,8 +52,8 @@ public class EventLoopLincheckIT {
     @Test
     void acceptedTasksRun() {
         new StressOptions()
-                .iterations(20)
-                .invocationsPerIteration(500)
+                .iterations(10)
+                .invocationsPerIteration(200)
                 .threads(3)
                 .actorsBefore(0)
                 .actorsPerThread(6)

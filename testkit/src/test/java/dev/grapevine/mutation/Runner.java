@@ -1,5 +1,6 @@
 package dev.grapevine.mutation;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
@@ -68,7 +69,7 @@ final class Runner {
                 System.nanoTime() + Duration.ofMinutes(Long.parseLong(args[1])).toNanos();
         var runner = new Runner(work);
         Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> error.printStackTrace(runner.progress));
-        System.setOut(new PrintStream(OutputStream.nullOutputStream()));
+        System.setOut(new PrintStream(OutputStream.nullOutputStream(), false, UTF_8));
         System.setErr(System.out);
         List<TestCase> tests = TestCase.of(initializeClasses(work), work.resolve("reports"));
         Files.write(
@@ -114,7 +115,7 @@ final class Runner {
     /** Runs a test against all live mutants in round 0, and against a random half of them in later rounds. */
     private void examine(TestCase test, int round) throws IOException, InterruptedException {
         String step = round == 0 ? test.name() : test.name() + " round " + round;
-        if (known.contains("ran" + step)) {
+        if (known.contains("ran" + step) && !test.forSurvivors()) {
             return;
         }
         var random = new SplittableRandom(step.hashCode());
