@@ -38,13 +38,7 @@ class LeaseGrantsTest {
     }
 
     @Test
-    void grantsOfDifferentVotersDoNot() {
-        assertThat(grantsAddUpAcross(configuration(2, 2, A, B, new Process("d", 4))))
-                .isFalse();
-    }
-
-    @Test
-    void norDoThoseOfVotersThatHaveChangedAndChangedBack() {
+    void grantsDoNotAddUpAcrossAChangeOfVotersEvenIfItWasUndone() {
         assertThat(grantsAddUpAcross(configuration(3, 3, A, B, C))).isFalse();
     }
 

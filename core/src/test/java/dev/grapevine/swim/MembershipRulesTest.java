@@ -36,11 +36,13 @@ class MembershipRulesTest {
     }
 
     @Test
-    void aNodeWithoutPeersOrSeedsIsNotIsolated() {
+    void aNodeWhoseSeedsNeverAnswerReportsItsIsolation() {
         Membership node = new Membership(Members.member(0), LAN, Members.random(1));
         List<Membership.Effect> effects = new ArrayList<>();
+        var join = new MemberCommand.Join(List.of(Members.address(1).toString()));
+        node.handle(new Membership.Input.CommandReceived(join), 0, effects);
         for (long now = 0; now < 120 * SECOND; now += SECOND) node.handle(new Membership.Input.Tick(), now, effects);
         assertThat(effects)
-                .noneMatch(effect -> effect instanceof Membership.Effect.Publish(MembershipEvent.Isolated isolated));
+                .anyMatch(effect -> effect instanceof Membership.Effect.Publish(MembershipEvent.Isolated isolated));
     }
 }
