@@ -48,7 +48,10 @@ class DataDirectoryIT {
     void aNodeRecoversEverythingThatTheReleaseWrote(Path release, @TempDir Path directory) throws IOException {
         copyLog(release.resolve("data"), directory);
 
-        try (Grapevine a = builder("a").dataDirectory(directory).drainTimeout(Duration.ofMillis(1)).start()) {
+        try (Grapevine a = builder("a")
+                .dataDirectory(directory)
+                .drainTimeout(Duration.ofMillis(1))
+                .start()) {
             ReplicatedState state = a.state();
             assertThat(state.nodeState().getString("a", "role")).contains("web");
             assertThat(state.lwwMap("map").keys()).containsExactlyInAnyOrder("kept", "large");

@@ -1,11 +1,11 @@
 package dev.grapevine.compatibility;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.core.Guarantee;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
+import dev.grapevine.core.Guarantee;
 import dev.grapevine.membership.Member;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
@@ -49,8 +49,9 @@ final class PacketRecorder implements Observer {
         try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
             cluster.crash(0);
             cluster.simulation().observe(this);
-            cluster.settings(index -> settings.apply(
-                    Grapevine.builder("node-" + index).cluster(Releases.CLUSTER).tags(Map.of("zone", "z" + index % 2))));
+            cluster.settings(index -> settings.apply(Grapevine.builder("node-" + index)
+                    .cluster(Releases.CLUSTER)
+                    .tags(Map.of("zone", "z" + index % 2))));
             cluster.deploy(PacketRecorder::open);
             cluster.start(0);
             for (int i = 0; i < 6; i++) cluster.add();
@@ -114,7 +115,8 @@ final class PacketRecorder implements Observer {
             keep(node, "udp", packet.duplicate(), bindings(node, to));
         if (effect instanceof Effect.WriteStream(long id, ByteBuffer bytes)) {
             Stream stream = new Stream(host.index() * 1000 + host.boots(), id);
-            FrameDecoder frames = streams.computeIfAbsent(stream, key -> new FrameDecoder(FrameDecoder.MAX_PACKET_BYTES));
+            FrameDecoder frames =
+                    streams.computeIfAbsent(stream, key -> new FrameDecoder(FrameDecoder.MAX_PACKET_BYTES));
             ByteBuffer chunk = bytes.duplicate();
             for (ByteBuffer frame; (frame = frames.next(chunk)) != null; )
                 if (!pastHello.add(stream)) keep(node, "tcp", frame, List.of(0L));

@@ -58,8 +58,7 @@ class RingLoadTest {
     @Test
     @EnabledIfSystemProperty(named = NIGHTLY, matches = "true")
     void printsTheCostByClusterSize() {
-        int[][] rings = {{25, 0}, {3, 3}, {5, 5}, {15, 15}, {25, 25}, {25, 5}, {100, 5}, {100, 100}, {400, 5}
-        };
+        int[][] rings = {{25, 0}, {3, 3}, {5, 5}, {15, 15}, {25, 25}, {25, 5}, {100, 5}, {100, 100}, {400, 5}};
         for (int[] ring : rings) {
             Load load = measure(ring[0], ring[1]);
             System.out.printf(

@@ -43,7 +43,8 @@ final class RedisFailover {
             return none + "Redis never marks a master without an address as failed. Check that " + best.name()
                     + " still has the data, then run CLUSTER FAILOVER FORCE on it.";
         if (!cluster.statusOf(master).equals("failed"))
-            return best.name() + " can replace " + master.name() + " once the other masters agree that it has failed (inferred).";
+            return best.name() + " can replace " + master.name()
+                    + " once the other masters agree that it has failed (inferred).";
         return best.name() + " should replace " + master.name() + " within seconds (inferred). If not, its data may be"
                 + " older than cluster-replica-validity-factor allows: run CLUSTER FAILOVER FORCE on it.";
     }

@@ -32,7 +32,8 @@ class UdpSessionsTest {
 
         Endpoint(Member self) {
             EncryptionKeys keys = EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]);
-            var config = new Transport.Config("test", keys, self.identityTag(), TransportSettings.DEFAULT, SECOND, 1 << 20, 60 * SECOND);
+            var config = new Transport.Config(
+                    "test", keys, self.identityTag(), TransportSettings.DEFAULT, SECOND, 1 << 20, 60 * SECOND);
             context = new TransportContext(config, self, this);
             context.nowNanos = 100 * SECOND;
             sessions = new UdpSessions(context, context.envelope, config.sessionIdleNanos());

@@ -65,7 +65,13 @@ class UnusualResponsesIT {
             respondWith(node, "-ERR This instance has cluster support disabled\r\n");
             StringWriter err = new StringWriter();
 
-            Main.run(new PrintWriter(Writer.nullWriter()), new PrintWriter(err), "inspect", "redis", name(node), "--once");
+            Main.run(
+                    new PrintWriter(Writer.nullWriter()),
+                    new PrintWriter(err),
+                    "inspect",
+                    "redis",
+                    name(node),
+                    "--once");
 
             assertThat(err.toString()).contains("not a standalone one");
         }

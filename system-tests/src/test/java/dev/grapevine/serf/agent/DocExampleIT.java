@@ -30,7 +30,9 @@ class DocExampleIT {
     private static String example() throws Exception {
         Matcher snippet = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL)
                 .matcher(Files.readString(Path.of("..", "docs", "how-to", "serf-agent.md")));
-        assertThat(snippet.find()).as("a Java snippet in docs/how-to/serf-agent.md").isTrue();
+        assertThat(snippet.find())
+                .as("a Java snippet in docs/how-to/serf-agent.md")
+                .isTrue();
         String example = snippet.group(1);
         assertThat(example.lines().filter(line -> line.contains("node")))
                 .as("four lines")

@@ -1,6 +1,5 @@
 package dev.grapevine.system.soak;
 
-import java.util.stream.LongStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
@@ -16,6 +15,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /** Checks the histories that the members recorded against the injected faults. All times are in seconds. */
 final class History {
@@ -121,8 +121,11 @@ final class History {
     void check(SoakCluster cluster, double start, double stop) throws IOException {
         entries = read(cluster);
         detectCpuStarvation();
-        log(faults.stream().collect(Collectors.groupingBy(Fault::kind, TreeMap::new, Collectors.counting())) + " faults");
-        long steady = LongStream.range((long) start, (long) stop).filter(this::isSteady).count();
+        log(faults.stream().collect(Collectors.groupingBy(Fault::kind, TreeMap::new, Collectors.counting()))
+                + " faults");
+        long steady = LongStream.range((long) start, (long) stop)
+                .filter(this::isSteady)
+                .count();
         log(steady + " of " + (long) (stop - start) + " s were steady");
         checkErrors();
         checkTopic();
@@ -212,14 +215,21 @@ final class History {
                     fields[0], fields[1], Long.parseLong(fields[2]), Long.parseLong(fields[3]) / 1e9, entry.time));
         }
         for (String key : SoakMember.LEASED_KEYS) {
-            List<LeaseSample> samples = all.stream().filter(sample -> sample.key().equals(key)).toList();
+            List<LeaseSample> samples =
+                    all.stream().filter(sample -> sample.key().equals(key)).toList();
             LeaseSample.violations(samples).forEach(this::violation);
-            TreeSet<Double> owned = samples.stream().map(LeaseSample::to).collect(Collectors.toCollection(TreeSet::new));
+            TreeSet<Double> owned =
+                    samples.stream().map(LeaseSample::to).collect(Collectors.toCollection(TreeSet::new));
             for (double time = start; time < stop; time += FAILOVER)
-                if (isSteady(time) && isSteady(time + FAILOVER) && owned.subSet(time, time + FAILOVER).isEmpty())
+                if (isSteady(time)
+                        && isSteady(time + FAILOVER)
+                        && owned.subSet(time, time + FAILOVER).isEmpty())
                     violation("key %s had no owner at %.0f s".formatted(key, time - origin));
         }
-        long tenures = all.stream().map(sample -> sample.key() + sample.token()).distinct().count();
+        long tenures = all.stream()
+                .map(sample -> sample.key() + sample.token())
+                .distinct()
+                .count();
         log(all.size() + " lease samples checked, with " + tenures + " fencing tokens");
     }
 

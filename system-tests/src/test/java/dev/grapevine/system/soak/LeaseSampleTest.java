@@ -12,17 +12,22 @@ class LeaseSampleTest {
     @Test
     void anOldTokenAfterANewOneIsASecondOwner() {
         assertThat(LeaseSample.violations(List.of(NEW_OWNER, new LeaseSample("a", "key", 7, 12, 13))))
-                .singleElement().asString().contains("after a higher token");
+                .singleElement()
+                .asString()
+                .contains("after a higher token");
     }
 
     @Test
     void soIsOneTokenInTwoProcesses() {
         assertThat(LeaseSample.violations(List.of(NEW_OWNER, new LeaseSample("a", "key", 9, 1, 2))))
-                .singleElement().asString().contains("shares its token");
+                .singleElement()
+                .asString()
+                .contains("shares its token");
     }
 
     @Test
     void aSampleThatWasSuspendedBeforeItWasWrittenIsNot() {
-        assertThat(LeaseSample.violations(List.of(NEW_OWNER, new LeaseSample("a", "key", 7, 5, 30)))).isEmpty();
+        assertThat(LeaseSample.violations(List.of(NEW_OWNER, new LeaseSample("a", "key", 7, 5, 30))))
+                .isEmpty();
     }
 }

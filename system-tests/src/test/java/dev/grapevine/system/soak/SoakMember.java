@@ -1,7 +1,7 @@
 package dev.grapevine.system.soak;
 
-import dev.grapevine.Ring;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Ring;
 import dev.grapevine.RpcException;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
@@ -154,7 +154,8 @@ public final class SoakMember {
     private void sampleLeases(Ring ring) {
         for (String key : LEASED_KEYS) {
             long before = System.nanoTime();
-            ring.fencingToken(key).ifPresent(token -> write("lease " + processId + " " + key + " " + token + " " + before));
+            ring.fencingToken(key)
+                    .ifPresent(token -> write("lease " + processId + " " + key + " " + token + " " + before));
         }
     }
 
