@@ -93,7 +93,7 @@ public final class SoakMember {
         node.services().register(Service.named("soak").port(node.port())).join();
         for (int i = 0; i < JOBS; i++) {
             String job = "job-" + i;
-            scheduler.every(Duration.ofSeconds(20), job, due -> write("job " + job + " " + due));
+            scheduler.every(Duration.ofSeconds(20), job, run -> write("job " + job + " " + run.due()));
         }
         write("ready " + processId);
         System.out.println("ready");
