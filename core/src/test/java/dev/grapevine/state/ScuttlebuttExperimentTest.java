@@ -77,6 +77,7 @@ class ScuttlebuttExperimentTest {
     }
 
     @Test
+    @Tag("nightly")
     void updatesReachEveryNodeInAsManyRoundsAsInThePaper() {
         List<Sample> samples = run(NODES, 1 << 20, 1, 150);
         double max = 0;

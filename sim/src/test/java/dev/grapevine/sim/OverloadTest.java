@@ -16,6 +16,7 @@ import dev.grapevine.swim.Membership;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -46,6 +47,7 @@ class OverloadTest implements Observer {
     }
 
     @Test
+    @Tag("nightly")
     void congestedLinksRecover() {
         startAndSettle();
         for (Host host : sim.hosts()) sim.bandwidth(host, 200);

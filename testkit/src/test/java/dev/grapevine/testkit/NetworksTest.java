@@ -79,6 +79,7 @@ class NetworksTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = ".*(TCP_|MTU_).*")
+    @Tag("nightly")
     void tcpAloneSuffices(Network network) {
         tourAfterChange(network, TransportMode.TCP, Profile.LAN, Duration.ofMinutes(1));
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.grapevine.sim.TestRuns;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -60,6 +61,7 @@ class ExperimentTest {
 
     @ParameterizedTest(name = "{0}, fanout {1}, loss {2}")
     @MethodSource("samplingCases")
+    @Tag("nightly")
     void bulkBlockAndDirectSamplingAgree(String exchange, int fanout, double loss) {
         Epidemic epidemic = Epidemic.of(1 << 19, Exchange.of(exchange), fanout).with(LinkReliability.withLoss(loss));
         int runs = 6;

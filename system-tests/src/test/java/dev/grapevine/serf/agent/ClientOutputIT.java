@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * are left out, because they differ between runs. So is the usage text, which is our own.
  */
 @Tag("serf")
+@Tag("long")
 class ClientOutputIT {
     private static final String LONG = "x".repeat(600);
     private static final String SHORT = "-timeout=700ms";

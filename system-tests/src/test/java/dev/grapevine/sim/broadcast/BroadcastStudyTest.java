@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Compares the broadcast protocols at a tenth of the papers' cluster size. {@link BroadcastStudyIT} runs the full size.
  */
+@Tag("nightly")
 class BroadcastStudyTest {
     private static final BroadcastStudy STUDY = new BroadcastStudy(1_000, 6, 3);
 

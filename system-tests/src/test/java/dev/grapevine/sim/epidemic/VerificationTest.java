@@ -2,8 +2,10 @@ package dev.grapevine.sim.epidemic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("nightly")
 class VerificationTest {
     private static final Verification.Listener SILENT = (check, done, total) -> {};
 
