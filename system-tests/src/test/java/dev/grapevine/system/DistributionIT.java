@@ -95,6 +95,21 @@ class DistributionIT {
     }
 
     @Test
+    void everyLibraryComesWithItsLicence() throws IOException {
+        Path licenses = home.resolve("licenses");
+        String notices = "";
+        for (String name : List.of("MIT.txt", "BSD-3-Clause.txt", "EPL-2.0.txt"))
+            notices += Files.readString(licenses.resolve(name));
+        List<String> needOwnText = Files.readAllLines(licenses.resolve("THIRD-PARTY.txt")).stream()
+                .filter(line -> line.strip().startsWith("("))
+                .filter(line -> !line.contains("Apache") && !line.contains("(Public Domain)"))
+                .map(line -> line.replaceAll(".*\\([\\w.]+:([\\w.-]+):.*", "$1"))
+                .filter(artifact -> !Files.isDirectory(licenses.resolve(artifact)))
+                .toList();
+        assertThat(notices).contains(needOwnText);
+    }
+
+    @Test
     void theSampleConfigurationIsValid() throws Exception {
         assertThat(ChildProcess.run(0, grapevine("agent", "--config=conf/grapevine.conf", "--print-config")))
                 .contains("[ssh]");
