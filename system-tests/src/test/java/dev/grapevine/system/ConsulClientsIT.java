@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Runs real, unmodified Consul clients against the agent. Downloads them, so it needs the package registries and go,
  * node, python3 and mvn. The client programs are in {@code src/test/resources/consul-clients}.
- * Run it with {@code scripts/consul-clients}.
+ * Run it with {@code scripts/long-runs consul}.
  */
 @Tag("long")
 @Timeout(1_800)

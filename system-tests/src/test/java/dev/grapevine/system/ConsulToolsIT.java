@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs HAProxy, Traefik, Nomad and the {@code consul} CLI, unmodified, against the agent: {@code scripts/consul-clients}. */
+/** Runs HAProxy, Traefik, Nomad and the {@code consul} CLI, unmodified, against the agent: {@code scripts/long-runs consul}. */
 @Tag("long")
 @Timeout(900)
 class ConsulToolsIT {

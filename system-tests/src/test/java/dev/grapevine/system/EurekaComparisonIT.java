@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the same Spring applications on Grapevine and on Eureka at the same time, and writes a table to {@code
- * target/eureka-comparison.md}. Run it with {@code scripts/spring-cloud compare}.
+ * target/eureka-comparison.md}. Run it with {@code scripts/compare-eureka}.
  */
 @Tag("long")
 @Timeout(1_800)

@@ -108,7 +108,7 @@ final class SpringBuild {
         StringBuilder path = new StringBuilder(classPath);
         for (String module : STARTER_MODULES) {
             Path classes = Path.of("..", module, "target/classes").toAbsolutePath();
-            assertThat(classes).as("built by scripts/spring-cloud").isDirectory();
+            assertThat(classes).as("built by scripts/long-runs spring").isDirectory();
             path.append(':').append(classes);
         }
         return new SpringBuild(directory, path.toString());

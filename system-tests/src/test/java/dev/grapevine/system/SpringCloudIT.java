@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs one build of the starter in real applications on Spring Boot 3.5 and 4. Run it with {@code scripts/spring-cloud}. */
+/** Runs one build of the starter in real applications on Spring Boot 3.5 and 4. Run it with {@code scripts/long-runs spring}. */
 @Tag("long")
 @Timeout(1_800)
 @ParameterizedClass
