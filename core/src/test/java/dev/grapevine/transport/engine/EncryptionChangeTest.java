@@ -1,0 +1,68 @@
+package dev.grapevine.transport.engine;
+
+import static dev.grapevine.transport.EncryptionMode.PREFER;
+import static dev.grapevine.transport.EncryptionMode.REQUIRE;
+import static dev.grapevine.transport.engine.Delivery.DIRECT;
+import static dev.grapevine.transport.engine.TransportNet.SECOND;
+import static dev.grapevine.transport.engine.TransportNet.TIMEOUT;
+import static dev.grapevine.transport.engine.TransportNet.message;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.Effect;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.engine.TransportNet.Node;
+import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.Envelope;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Nodes keep talking while encryption is turned on or a key is rotated, and send no plaintext that they need not. */
+@Tag("mutation")
+class EncryptionChangeTest {
+    private static final EncryptionKeys KEYS = EncryptionKeys.of(key(1));
+
+    private final TransportNet net = new TransportNet();
+
+    private static byte[] key(int value) {
+        byte[] key = new byte[EncryptionKeys.KEY_BYTES];
+        Arrays.fill(key, (byte) value);
+        return key;
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ACCEPT", "PREFER"})
+    void aReplyIsEncryptedIfTheRequestWas(EncryptionMode mode) {
+        Node server = net.add(KEYS, mode);
+        server.onMessage = from -> server.write(from.replyTo(), 20, DIRECT);
+        for (Node client : List.of(net.add(), net.add(KEYS, REQUIRE))) {
+            client.send(server, 10, DIRECT);
+            net.run(TIMEOUT);
+            assertThat(client.received).containsExactly(20);
+        }
+    }
+
+    @Test
+    void aPlaintextRequestCausesNoPlaintextToOthers() {
+        Node server = net.add(KEYS, PREFER);
+        Node other = net.add(KEYS, REQUIRE);
+        server.onMessage = from -> server.write(other.address(), 20, DIRECT);
+        net.add().send(server, 10, DIRECT);
+        net.run(TIMEOUT);
+        assertThat(server.effects(Effect.SendDatagram.class)).allMatch(sent -> Envelope.claimsEncryption(sent.packet()));
+        assertThat(other.received).containsExactly(20);
+    }
+
+    @Test
+    void aConnectionIsAnsweredWithTheKeyThatOpenedIt() {
+        Node server = net.add(KEYS.install(key(2)).use(key(2)), REQUIRE);
+        Node client = net.add(KEYS, REQUIRE);
+        server.onMessage = from -> server.transport.reply(from.exchange(), message(20));
+        client.act(t -> t.exchange(server.address(), 0, message(10), SECOND));
+        net.run(TIMEOUT);
+        assertThat(client.received).containsExactly(20);
+    }
+}
