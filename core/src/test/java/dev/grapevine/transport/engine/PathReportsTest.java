@@ -1,0 +1,72 @@
+package dev.grapevine.transport.engine;
+
+import static dev.grapevine.transport.engine.Delivery.BEST_EFFORT;
+import static dev.grapevine.transport.engine.TransportNet.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.Effect;
+import dev.grapevine.swim.Members;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.Reachability;
+import dev.grapevine.transport.engine.TransportNet.Node;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What a node says about its paths is true of the process that is at the other end now. */
+@Tag("mutation")
+class PathReportsTest {
+    private final TransportNet net = new TransportNet();
+    private final Node a = net.add();
+    private final Node b = net.add();
+
+    private void useARelay() {
+        Node relay = net.add();
+        a.losesUdpTo = a.losesTcpTo = b::equals;
+        a.send(b, 10, BEST_EFFORT);
+        net.run(10 * SECOND);
+        assertThat(a.transport.degradedPaths()).extracting(PathStatus::relay).containsExactly(relay.self.name());
+    }
+
+    @Test
+    void blockedUdpIsReportedAndProbesTakeTcp() {
+        assertThat(a.transport.usesTcp(b.address())).isFalse();
+        a.losesUdpTo = to -> true;
+        a.send(b, 10, BEST_EFFORT);
+        net.run(10 * SECOND);
+        assertThat(a.transport.usesTcp(b.address())).isTrue();
+        assertThat(a.transport.degradedPaths()).extracting(PathStatus::udp).containsExactly(Reachability.BLOCKED);
+    }
+
+    @Test
+    void aRestartEndsTheReportAndTheUseOfARelay() {
+        useARelay();
+        a.losesUdpTo = a.losesTcpTo = to -> false;
+        net.update(b, b.self.withGeneration(2000));
+        assertThat(a.transport.degradedPaths()).isEmpty();
+        a.effects.clear();
+        a.send(b, 20, BEST_EFFORT);
+        assertThat(a.effects(Effect.SendDatagram.class))
+                .extracting(Effect.SendDatagram::to)
+                .containsExactly(b.address());
+    }
+
+    @Test
+    void aMoveEndsTheReportOnTheFormerAddress() {
+        useARelay();
+        net.update(b, b.self.withAddress(Members.address(9), 1));
+        assertThat(a.transport.degradedPaths()).isEmpty();
+    }
+
+    @Test
+    void aPathCheckBeyondTheLimitIsRefused() {
+        List<PathStatus> results = new ArrayList<>();
+        a.act(t -> {
+            for (int i = 0; i <= Diagnoses.MAX_RUNNING; i++)
+                assertThat(t.checkPath(b.address(), results::add)).isEqualTo(i < Diagnoses.MAX_RUNNING);
+        });
+        net.run(2 * SECOND);
+        assertThat(results).hasSize(Diagnoses.MAX_RUNNING);
+    }
+}
