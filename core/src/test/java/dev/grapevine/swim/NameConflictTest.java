@@ -1,0 +1,55 @@
+package dev.grapevine.swim;
+
+import static dev.grapevine.swim.DrivenNode.INTERVAL;
+import static dev.grapevine.swim.DrivenNode.LAN;
+import static dev.grapevine.swim.Members.address;
+import static dev.grapevine.swim.Members.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.membership.Member;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Of two processes with one name, both of which have peers, exactly one keeps it. */
+@Tag("mutation")
+class NameConflictTest {
+    private static DrivenNode processAt(int addressId) {
+        DrivenNode node = new DrivenNode(member(0).withAddress(address(addressId), 0), LAN);
+        node.learnOf(member(1));
+        return node;
+    }
+
+    /** Returns the claim to the name with which {@code node} answers a join of {@code rival}. */
+    private static Message.NameConflict claim(DrivenNode node, DrivenNode rival) {
+        Member joiner = rival.membership.self();
+        node.receive(joiner.address(), new Message.Join(joiner, node.membership.self().address()));
+        return node.sentTo(joiner.address(), Message.NameConflict.class).getLast();
+    }
+
+    private static void deliver(Message.NameConflict claim, DrivenNode to) {
+        to.receive(claim.other().address(), claim);
+    }
+
+    @Test
+    void ofTwoProcessesOfTheSameAgeOnlyOneYields() {
+        DrivenNode low = processAt(10);
+        DrivenNode high = processAt(20);
+        Message.NameConflict ofLow = claim(low, high);
+        Message.NameConflict ofHigh = claim(high, low);
+        deliver(ofLow, high);
+        deliver(ofHigh, low);
+        assertThat(high.membership.conflictingMember()).isNull();
+        assertThat(low.membership.conflictingMember()).isEqualTo(high.membership.self());
+    }
+
+    @Test
+    void theOlderProcessAnswersAClaimSoThatTheYoungerYields() {
+        DrivenNode older = processAt(10);
+        older.runFor(5 * INTERVAL);
+        DrivenNode younger = processAt(20);
+        deliver(claim(younger, older), older);
+        for (var answer : older.sentTo(address(20), Message.NameConflict.class)) deliver(answer, younger);
+        assertThat(older.membership.conflictingMember()).isNull();
+        assertThat(younger.membership.conflictingMember()).isEqualTo(older.membership.self());
+    }
+}

@@ -1,0 +1,77 @@
+package dev.grapevine.swim;
+
+import static dev.grapevine.swim.DrivenNode.INTERVAL;
+import static dev.grapevine.swim.Members.address;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Status;
+import dev.grapevine.swim.Membership.Input;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** When a node that is declared failed again and again stays out of the cluster, and for how long. */
+@Tag("mutation")
+class QuarantineTest {
+    private static final int FLAPS = 3;
+    private static final long HOLD_DOWN = 30 * INTERVAL;
+
+    private final DrivenNode node = DrivenNode.withPeers(4);
+
+    private void pauseAndGetDeclaredFailed(long pauseNanos) {
+        node.runFor(10 * INTERVAL);
+        node.handle(new Input.Paused(pauseNanos));
+        Member self = node.membership.self();
+        node.receive(address(1), new Message.MemberRecord(self.withStatus(Status.FAILED, self.incarnation())));
+    }
+
+    private List<MembershipEvent.Quarantined> quarantines() {
+        return node.events(MembershipEvent.Quarantined.class);
+    }
+
+    @Test
+    void pausesOfAProbeIntervalShowThatTheFlappingNodeIsAtFault() {
+        for (int flap = 0; flap < FLAPS; flap++) pauseAndGetDeclaredFailed(INTERVAL);
+        assertThat(quarantines()).hasSize(1);
+    }
+
+    @Test
+    void shorterPausesDoNotKeepANodeOut() {
+        for (int flap = 0; flap < FLAPS; flap++) pauseAndGetDeclaredFailed(INTERVAL / 2);
+        assertThat(quarantines()).isEmpty();
+        assertThat(node.membership.self().incarnation()).isEqualTo(FLAPS);
+    }
+
+    @ParameterizedTest(name = "{0} pauses in a row: {1} quarantines")
+    @CsvSource({"1, 0", "2, 1"})
+    void aFailureDeclaredBeforeTheRefutationArrivedCountsOnlyInAnOverload(int pauses, int expected) {
+        for (int flap = 0; flap < FLAPS; flap++) {
+            node.runFor(20 * INTERVAL);
+            Member self = node.membership.self();
+            node.receive(address(1), new Message.MemberRecord(self.withStatus(Status.SUSPECT, self.incarnation())));
+            node.runFor(5 * INTERVAL);
+            for (int pause = 0; pause < pauses; pause++) node.handle(new Input.Paused(INTERVAL));
+            node.receive(address(1), new Message.MemberRecord(self.withStatus(Status.FAILED, self.incarnation())));
+        }
+        assertThat(quarantines()).hasSize(expected);
+    }
+
+    @Test
+    void aSecondQuarantineLastsTwiceAsLong() {
+        for (int flap = 0; flap < FLAPS; flap++) pauseAndGetDeclaredFailed(INTERVAL);
+        assertThat(timeUntilItRefutes()).isBetween(HOLD_DOWN, HOLD_DOWN + INTERVAL);
+        pauseAndGetDeclaredFailed(INTERVAL);
+        assertThat(timeUntilItRefutes()).isBetween(2 * HOLD_DOWN, 2 * HOLD_DOWN + INTERVAL);
+    }
+
+    private long timeUntilItRefutes() {
+        long startNanos = node.nowNanos();
+        long incarnation = node.membership.self().incarnation();
+        node.runUntil(n -> n.membership.self().incarnation() > incarnation);
+        return node.nowNanos() - startNanos;
+    }
+}
