@@ -1,0 +1,48 @@
+package dev.grapevine.swim;
+
+import static dev.grapevine.swim.Members.address;
+import static dev.grapevine.swim.Members.random;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A node with room for more neighbors asks the peers in its passive view. */
+@Tag("mutation")
+class ActiveViewRefillTest {
+    private static final long SHUFFLE_NANOS = 1_000;
+
+    private final HyParView node =
+            new HyParView(address(0), HyParView.Settings.of(SHUFFLE_NANOS, 10 * SHUFFLE_NANOS), random(1));
+    private final List<HyParView.Effect> effects = new ArrayList<>();
+
+    private void receive(int from, HyParView.Message message, long nowNanos) {
+        effects.clear();
+        node.handle(new HyParView.Input.Received(address(from), message), nowNanos, effects);
+    }
+
+    private static HyParView.Effect neighborRequest(int to) {
+        return new HyParView.Effect.Send(address(to), new HyParView.Message.Neighbor(false));
+    }
+
+    @Test
+    void aJoinTriggersARefill() {
+        receive(1, new HyParView.Message.ShuffleReply(List.of(address(2))), 0);
+        receive(3, new HyParView.Message.Join(), 0);
+        assertThat(effects).contains(neighborRequest(2));
+    }
+
+    @Test
+    void aPeerThatHadNoRoomIsAskedAgainAtEachShuffle() {
+        receive(1, new HyParView.Message.Join(), 0);
+        node.handle(new HyParView.Input.Candidates(List.of(address(2))), 0, effects);
+        for (long now = 0; now < 3 * SHUFFLE_NANOS; now += SHUFFLE_NANOS) {
+            receive(2, new HyParView.Message.NeighborReply(false), now);
+            assertThat(effects).isEmpty();
+            node.handle(new HyParView.Input.Tick(), now + SHUFFLE_NANOS, effects);
+            assertThat(effects).contains(neighborRequest(2));
+        }
+    }
+}

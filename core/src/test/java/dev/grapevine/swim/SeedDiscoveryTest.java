@@ -1,0 +1,106 @@
+package dev.grapevine.swim;
+
+import static dev.grapevine.swim.DrivenNode.INTERVAL;
+import static dev.grapevine.swim.DrivenNode.LAN;
+import static dev.grapevine.swim.Members.address;
+import static dev.grapevine.swim.Members.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.swim.Membership.Effect;
+import dev.grapevine.swim.Membership.Input;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** How long a node waits for its seeds, and when it contacts those that a provider lists. */
+@Tag("mutation")
+class SeedDiscoveryTest {
+    private static final long COLD_START = MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS;
+    private static final String HOST = "seeds.example";
+    private static final int PORT = address(1).port();
+
+    private final DrivenNode node = DrivenNode.withPeers(0);
+
+    private static MemberCommand provide(String seed) {
+        return new MemberCommand.ProvideSeeds(List.of(seed), true, COLD_START);
+    }
+
+    private void join(int seed) {
+        node.command(new MemberCommand.Join(List.of(address(seed).toString())));
+    }
+
+    private void resolveTo(int... ids) {
+        node.handle(new Input.Resolved(HOST, PORT, IntStream.of(ids).mapToObj(Members::address).toList()));
+    }
+
+    private boolean isAwaitingSeeds() {
+        return node.membership.isAwaitingSeeds(node.nowNanos());
+    }
+
+    @Test
+    void onlyANewSeedRestartsTheColdStartTimeout() {
+        join(1);
+        node.runFor(COLD_START);
+        join(1);
+        assertThat(isAwaitingSeeds()).isFalse();
+        join(2);
+        node.runFor(COLD_START - 1);
+        assertThat(isAwaitingSeeds()).isTrue();
+    }
+
+    @Test
+    void theColdStartTimeoutStartsWithTheAnnouncedJoinEvenIfItAddsNoSeed() {
+        join(1);
+        node.runFor(COLD_START);
+        node.command(new MemberCommand.ExpectSeeds(COLD_START));
+        join(1);
+        assertThat(isAwaitingSeeds()).isTrue();
+    }
+
+    @Test
+    void aProvidedNameIsResolvedAgainAlthoughAllItsAddressesAreMembers() {
+        node.learnOf(member(1));
+        node.command(provide(HOST));
+        resolveTo(1);
+        node.effects.clear();
+        node.runFor(LAN.seedRetryNanos());
+        assertThat(node.effects(Effect.Resolve.class)).contains(new Effect.Resolve(HOST, PORT));
+        resolveTo(1, 2);
+        assertThat(node.sentTo(address(1), Message.Join.class)).isEmpty();
+        assertThat(node.sentTo(address(2), Message.Join.class)).hasSize(1);
+    }
+
+    @Test
+    void aNodeThatReachedAllProvidedSeedsDoesNotWaitForALaterAddress() {
+        node.command(provide(HOST));
+        resolveTo(1);
+        assertThat(isAwaitingSeeds()).isTrue();
+        node.learnOf(member(1));
+        resolveTo(1, 2);
+        assertThat(isAwaitingSeeds()).isFalse();
+    }
+
+    @Test
+    void aSmallClusterContactsANewlyProvidedSeedAtOnce() {
+        node.learnOf(member(1));
+        node.command(provide(address(1).toString()));
+        node.runFor(COLD_START);
+        node.command(provide(address(2).toString()));
+        assertThat(node.sentTo(address(2), Message.Join.class)).hasSize(1);
+    }
+
+    @Test
+    void aNodeThatLostItsLastNeighborRetriesProvidedSeedsWithoutTheBackoff() {
+        DrivenNode partial = new DrivenNode(member(0), LAN.withPartialView());
+        partial.command(provide(address(1).toString()));
+        partial.receive(address(1), new Message.Overlay(member(1), new HyParView.Message.NeighborReply(true)));
+        partial.runFor(100 * INTERVAL);
+        partial.command(provide(address(2).toString()));
+        partial.silence(1);
+        partial.runUntil(n -> n.membership.liveMembers() == 1);
+        partial.effects.clear();
+        partial.runFor(2 * LAN.seedRetryNanos());
+        assertThat(partial.sentTo(address(2), Message.Join.class)).isNotEmpty();
+    }
+}
