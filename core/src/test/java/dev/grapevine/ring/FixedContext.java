@@ -28,6 +28,11 @@ final class FixedContext implements RingContext, ProtocolContext {
         return RingMembers.of(RING, members);
     }
 
+    /** Returns the messages of this type that were sent, oldest first. */
+    <T extends RingMessage.Body> List<T> sent(Class<T> type) {
+        return sent.stream().filter(type::isInstance).map(type::cast).toList();
+    }
+
     @Override
     public ProtocolContext node() {
         return this;

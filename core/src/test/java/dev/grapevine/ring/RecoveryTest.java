@@ -78,6 +78,16 @@ class RecoveryTest {
     }
 
     @Test
+    void failedMembersThatCouldHaveAQuorumBlockAColdStart() {
+        setPresent(1, 2);
+        context.members.add(FixedContext.participant(3, EXPECTED, 1).withStatus(Status.FAILED, 0));
+        assertThat(startsAPoll()).isTrue();
+        context.members.add(FixedContext.participant(4, EXPECTED, 1).withStatus(Status.FAILED, 0));
+        assertThat(startsAPoll()).isFalse();
+        assertThat(recovery.blocker()).contains("n3, n4");
+    }
+
+    @Test
     void membersThatWerePresentEarlierDoNotCount() {
         setPresent(1, 2);
         assertThat(startsAPoll()).isTrue();
