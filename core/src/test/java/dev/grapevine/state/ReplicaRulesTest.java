@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -81,6 +82,32 @@ class ReplicaRulesTest {
         for (int key = 0; key < 100; key++)
             assertThat(table.get(table.hashOfKeyIn(key), key)).isEqualTo(key);
         assertThat(comparisons[0]).isEqualTo(100);
+    }
+
+    @Test
+    void aValueStaysExpiredOnDiskButPeersAreNotTold() {
+        Sibling expiring = new Sibling(WRITER, 1, 0, Value.of(new byte[1]), 1_000, false);
+        assertThat(reread(expiring, true).isLive()).isTrue();
+        assertThat(reread(expiring.asExpired(), true).isLive()).isFalse();
+        assertThat(reread(expiring.asExpired(), false).isLive()).isTrue();
+    }
+
+    private static Sibling reread(Sibling sibling, boolean isStored) {
+        StateKey key = StateKey.shared("m", "k");
+        VersionVector vector = VersionVector.of(sibling.origin(), sibling.version());
+        Fields out = Fields.growingWriter();
+        sibling.visitFields(out, key, vector, isStored);
+        return Sibling.PROTOTYPE.visitFields(Fields.reader(ByteBuffer.wrap(out.toByteArray())), key, vector, isStored);
+    }
+
+    @Test
+    void digestsWithABucketCountThatIsNoPowerOfTwoAreMalformed() {
+        byte[] bytes = StateMessage.Encoded.of(new StateMessage.Digests(4, List.of(), List.of()))
+                .bytes();
+        assertThat(bytes[1]).as("the bucket count").isEqualTo((byte) 4);
+        bytes[1] = 3;
+        assertThatThrownBy(() -> StateMessage.decode(ByteBuffer.wrap(bytes)))
+                .isInstanceOf(MalformedPacketException.class);
     }
 
     @Test

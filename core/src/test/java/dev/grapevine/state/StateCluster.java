@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.Stream;
@@ -73,6 +74,7 @@ final class StateCluster {
     boolean freshNames; // each process has a new name
     int datagramBytes = 1200;
     int joiningNode = -1; // index of a node that has not joined yet, or -1
+    Consumer<StateMessage> onSend = message -> {}; // sees every message that is not a broadcast
 
     private final RandomGenerator random;
     private final PriorityQueue<SimEvent> queue =
@@ -344,7 +346,9 @@ final class StateCluster {
         switch (effect) {
             case Effect.Send<StateMessage>(Address to, StateMessage message, boolean stream) -> {
                 byte[] encoded = ((Encoded) message).bytes();
-                switch (StateMessage.decode(ByteBuffer.wrap(encoded))) {
+                StateMessage decoded = StateMessage.decode(ByteBuffer.wrap(encoded));
+                onSend.accept(decoded);
+                switch (decoded) {
                     case StateMessage.Comparison compared -> reconciliationBytes += encoded.length;
                     case StateMessage.Fetch fetch -> reconciliationBytes += encoded.length;
                     default -> {}
