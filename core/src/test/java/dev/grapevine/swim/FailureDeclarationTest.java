@@ -23,7 +23,12 @@ class FailureDeclarationTest {
         Member suspect = member(id);
         node.receive(
                 address(reporter),
-                new Update.Suspect(suspect.name(), suspect.generation(), incarnation, member(reporter).name(), 0));
+                new Update.Suspect(
+                        suspect.name(),
+                        suspect.generation(),
+                        incarnation,
+                        member(reporter).name(),
+                        0));
     }
 
     private static void failOwnProbe(DrivenNode node, long incarnation) {

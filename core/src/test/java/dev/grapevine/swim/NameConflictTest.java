@@ -22,7 +22,9 @@ class NameConflictTest {
     /** Returns the claim to the name with which {@code node} answers a join of {@code rival}. */
     private static Message.NameConflict claim(DrivenNode node, DrivenNode rival) {
         Member joiner = rival.membership.self();
-        node.receive(joiner.address(), new Message.Join(joiner, node.membership.self().address()));
+        node.receive(
+                joiner.address(),
+                new Message.Join(joiner, node.membership.self().address()));
         return node.sentTo(joiner.address(), Message.NameConflict.class).getLast();
     }
 

@@ -31,7 +31,8 @@ class SeedDiscoveryTest {
     }
 
     private void resolveTo(int... ids) {
-        node.handle(new Input.Resolved(HOST, PORT, IntStream.of(ids).mapToObj(Members::address).toList()));
+        node.handle(new Input.Resolved(
+                HOST, PORT, IntStream.of(ids).mapToObj(Members::address).toList()));
     }
 
     private boolean isAwaitingSeeds() {

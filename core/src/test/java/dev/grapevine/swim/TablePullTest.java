@@ -17,7 +17,8 @@ class TablePullTest {
     private static final int MAX_RESPONSE_BYTES = 11_200; // eight packets
 
     private static int[] nameTags(IntStream ids) {
-        return ids.map(id -> TableDigest.nameTag(Member.hash(member(id).name()))).toArray();
+        return ids.map(id -> TableDigest.nameTag(Member.hash(member(id).name())))
+                .toArray();
     }
 
     @Test

@@ -52,7 +52,8 @@ class EncryptionChangeTest {
         server.onMessage = from -> server.write(other.address(), 20, DIRECT);
         net.add().send(server, 10, DIRECT);
         net.run(TIMEOUT);
-        assertThat(server.effects(Effect.SendDatagram.class)).allMatch(sent -> Envelope.claimsEncryption(sent.packet()));
+        assertThat(server.effects(Effect.SendDatagram.class))
+                .allMatch(sent -> Envelope.claimsEncryption(sent.packet()));
         assertThat(other.received).containsExactly(20);
     }
 

@@ -80,7 +80,10 @@ final class TransportNet {
     }
 
     private Node nodeAt(Address address) {
-        return nodes.stream().filter(node -> node.address().equals(address)).findFirst().orElseThrow();
+        return nodes.stream()
+                .filter(node -> node.address().equals(address))
+                .findFirst()
+                .orElseThrow();
     }
 
     final class Node implements TransportHost {
@@ -230,7 +233,10 @@ final class TransportNet {
 
         @Override
         public List<Address> sampleRelays(int count) {
-            return members.keySet().stream().filter(a -> !a.equals(address())).limit(count).toList();
+            return members.keySet().stream()
+                    .filter(a -> !a.equals(address()))
+                    .limit(count)
+                    .toList();
         }
 
         @Override
