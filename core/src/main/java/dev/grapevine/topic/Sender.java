@@ -193,11 +193,9 @@ final class Sender {
         for (long number : acked.selective()) {
             PublisherLog.Retained batch = log.retained.get(number);
             if (batch != null) batch.addHolder(from);
-            else if (!log.local
-                    && !log.hasSeen(number)
-                    && (!log.isReliable() || number <= log.contiguousUpTo() + PublisherLog.MAX_AHEAD))
-                gapRepair.addMissing(new BatchId(log.key, number), from, context.settings.graftTimeoutNanos());
+            else requestIfMissing(log, from, number);
         }
+        if (log.isReliable()) requestIfMissing(log, from, acked.low());
         PeerLink link = context.peers.get(from);
         if (link == null) return;
         PeerLink.InFlight newest = link.release(log.key, 0, low);
@@ -206,6 +204,13 @@ final class Sender {
             context.addDelaySample(context.nowNanos - newest.sentNanos);
         for (long number : acked.selective()) link.release(new BatchId(log.key, number));
         onReleased(link);
+    }
+
+    /** A child that acks a batch which this node lacks has already waited for the tree, so this node waits less. */
+    private void requestIfMissing(PublisherLog log, Address child, long number) {
+        if (log.local || log.hasSeen(number)) return;
+        if (!log.isReliable() || number <= log.contiguousUpTo() + PublisherLog.MAX_AHEAD)
+            gapRepair.addMissing(new BatchId(log.key, number), child, context.settings.ackTimeoutNanos());
     }
 
     /** Stops waiting for the acks of batches {@code first..last}, because the peer has them or does not want them. */

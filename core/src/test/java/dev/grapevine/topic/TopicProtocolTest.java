@@ -211,6 +211,16 @@ class TopicProtocolTest {
                 .containsExactly(B);
     }
 
+    /** The node's subtree is cut off from the publisher, and children do not announce to their parent. */
+    @Test
+    void aBatchThatAChildHasAckedIsRequestedFromIt() {
+        receive(B, payload(1, 0), 0);
+        receive(C, new Want(KEY, 1, 1, true), 0);
+        for (long now = 0; now <= 1_000 * MS; now += 5 * MS) tick(now);
+        receive(C, ack(KEY, 2), 1_000 * MS);
+        assertThat(tick(1_050 * MS)).contains(send(C, new Want(KEY, 2, 2, false)));
+    }
+
     @Test
     void anAnnouncedMessageIsRequestedAtOnceByANodeWithoutAParent() {
         assertThat(receive(B, announce(Urgency.LAZY, 1, 0), 1)).containsExactly(send(B, new Want(KEY, 1, 64, true)));
