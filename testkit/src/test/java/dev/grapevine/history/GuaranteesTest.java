@@ -56,6 +56,12 @@ class GuaranteesTest {
         assertThat(Outcome.of(176, false).violations()).isEmpty();
     }
 
+    /** In this seed a member left whose address an earlier one had had, and health went on naming it. */
+    @Test
+    void aPathReportEndsWithItsMember() {
+        assertThat(Outcome.of(462_744_637_228L, false).violations()).isEmpty();
+    }
+
     @Test
     void aSeedAlwaysGivesTheSameHistory() {
         assertThat(history(3)).isEqualTo(history(3));

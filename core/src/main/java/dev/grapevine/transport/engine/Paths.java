@@ -407,6 +407,12 @@ final class Paths {
         reporter.update(path);
     }
 
+    /** Makes the report on a path name the member that has its address, or ends it if that one is not live. */
+    void updateReport(Address peer) {
+        Path path = paths.get(peer);
+        if (path != null) reporter.update(path);
+    }
+
     void remove(Address peer) {
         Path path = paths.remove(peer);
         if (path == null) return;

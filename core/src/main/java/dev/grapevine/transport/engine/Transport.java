@@ -363,7 +363,10 @@ public final class Transport {
                 && !before.address().equals(address)) pool.closeReady(before.address());
         boolean isSameProcess = before != null && before.generation() == member.generation();
         if (isSameProcess && before != null && before.isLive() == member.isLive()) return;
-        if (before != null && !member.equals(context.host.memberAt(address))) return; // another has its address now
+        if (before != null && !member.equals(context.host.memberAt(address))) { // another has its address now
+            paths.updateReport(address);
+            return;
+        }
         paths.onMemberChanged(address);
         if (isSameProcess && member.status() != Status.FAILED) return;
         if (before != null) pool.onPeerEnded(address);
