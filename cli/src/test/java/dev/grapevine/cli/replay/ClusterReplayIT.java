@@ -219,9 +219,9 @@ class ClusterReplayIT {
                 .isEqualTo(1);
         assertThat(unmatched.toString()).contains("no event matches failed:node-9; recorded events: [failed, joined");
         StringWriter listed = new StringWriter();
-        assertThat(run(listed, "replay", folder.toString(), "--list", "--until", "0.2"))
+        assertThat(run(listed, "replay", folder.toString(), "--list", "--break", "failed:node-5"))
                 .isZero();
-        assertThat(listed.toString()).containsPattern("#[12] +<- tick");
+        assertThat(listed.toString()).containsPattern("#\\d+ +<- tick");
     }
 
     @Test
