@@ -40,6 +40,7 @@ final class NodeFactory {
                 .replace("probeInterval", "probe-interval")
                 .replace("suspicionTimeout", "suspicion-timeout")
                 .replace("reapFailedAfter", "reap-failed-after")
+                .replace("coldStartTimeout", "cold-start-timeout")
                 .replace("allowPlaintext", "allow-plaintext")
                 .replace("dataDirectory", "data-directory");
     }
@@ -51,6 +52,7 @@ final class NodeFactory {
                 .bind(settings.getString("bind"))
                 .profile(settings.getEnum("profile", Profile.class))
                 .reapFailedAfter(settings.getDuration("reap-failed-after"))
+                .coldStartTimeout(settings.getDuration("cold-start-timeout"))
                 .transport(settings.getEnum("transport", TransportMode.class))
                 .maxPacketBytes(Math.clamp(settings.getLong("max-packet-bytes"), 0, Integer.MAX_VALUE))
                 .encryptionMode(settings.getEnum("encryption-mode", EncryptionMode.class))

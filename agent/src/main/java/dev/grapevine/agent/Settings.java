@@ -39,6 +39,7 @@ public final class Settings {
             transport = auto     # auto: UDP and TCP; tcp: no UDP socket is opened
             max-packet-bytes = 1400 # the largest UDP payload that path MTU discovery tries
             join = []            # seeds: HOST:PORT, a name for all its addresses, or "provider=k8s ...", "provider=srv ..."
+            cold-start-timeout = 20s # how long seeds may be silent before the agent starts without their data
             profile = lan        # the failure detector's timeouts: local, lan or wan
             probe-interval = ""  # overrides the profile's (lan: 1s)
             suspicion-timeout = "" # overrides the profile's (lan: 400ms)

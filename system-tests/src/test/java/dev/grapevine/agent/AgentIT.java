@@ -568,6 +568,14 @@ class AgentIT {
         assertThat(awaitBody(b, "/v1/catalog/nodes", "seeds")).doesNotContain("Exception");
     }
 
+    @Test
+    void anAgentStartsWithoutSilentSeedsAfterTheColdStartTimeout() throws Exception {
+        Agent patient = start("a", Map.of("join", List.of("127.0.0.1:1")));
+        Agent impatient = start("b", Map.of("join", List.of("127.0.0.1:1"), "cold-start-timeout", "100ms"));
+        assertThat(awaitSuccess(impatient, "/v1/catalog/service/web").body()).isEqualToIgnoringWhitespace("[]");
+        assertThat(get(patient, "/v1/catalog/service/web?stale").statusCode()).isEqualTo(503);
+    }
+
     /** The only remaining host restarts, and none of its seeds respond. */
     @Test
     void anUnsyncedAgentServesLocalServicesButNoEmptyResults() throws Exception {
