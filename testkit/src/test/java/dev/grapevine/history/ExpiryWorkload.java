@@ -122,7 +122,7 @@ final class ExpiryWorkload implements Workload {
             clocks.clear();
             return;
         }
-        clocks.add(wallMillis(instance));
+        clocks.add(lowestClockSinceLastSample(instance));
         if (clocks.size() > SAMPLES_TO_NOTICE) clocks.remove();
 
         Set<String> values = new TreeSet<>(read(instance).values());
@@ -132,6 +132,14 @@ final class ExpiryWorkload implements Workload {
         for (Instance owner : history.instances())
             nodeState.of(owner.name).values().forEach(value -> values.add(label(value)));
         history.add(instance, new Shown(clocks.size() < SAMPLES_TO_NOTICE ? 0 : Collections.min(clocks), values));
+    }
+
+    /** A clock can step back and forward again between two samples. */
+    private long lowestClockSinceLastSample(Instance instance) {
+        return history.events(Nemesis.ClockJumped.class).stream()
+                .filter(jump -> jump.instance() == instance && jump.at() >= history.now() - SAMPLE_INTERVAL)
+                .mapToLong(jump -> jump.fact().toMillis())
+                .reduce(wallMillis(instance), Math::min);
     }
 
     private static Map<String, String> read(Instance instance) {
