@@ -124,6 +124,7 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
         long startNanos = System.nanoTime();
         long lastBusyNanos = startNanos;
         for (; ; Thread.sleep(20)) {
+            boolean isDialing = isDialing(); // first: a node that connects after the report would be in neither
             NetworkReport report = observer.report().join();
             int tips =
                     report.tips().stream().mapToInt(tip -> tip.peers().size()).sum();
@@ -131,7 +132,7 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
             boolean isBusy = tips < report.peers().size()
                     || lookup != null
                             && lookup.servedBy().size() < report.peers().size()
-                    || isDialing();
+                    || isDialing;
             long nowNanos = System.nanoTime();
             if (isBusy) lastBusyNanos = nowNanos;
             boolean mayChange = !report.peers().isEmpty()
