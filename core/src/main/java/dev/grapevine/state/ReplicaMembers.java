@@ -27,6 +27,7 @@ final class ReplicaMembers {
     private int peakLive; // the most members that were live at once, less those that have left since
     private int lastLive;
     private long lastLiveSinceNanos;
+    private long staleUntilNanos = Long.MIN_VALUE;
 
     boolean isCurrent(MemberSnapshot latest) {
         return latest == snapshot;
@@ -83,7 +84,16 @@ final class ReplicaMembers {
             lastLive = live;
             lastLiveSinceNanos = nowNanos;
         }
-        peakLive = Math.max(live, oneHasLeft ? peakLive - 1 : peakLive);
+        int counted = nowNanos < staleUntilNanos ? Math.min(live, peakLive) : live;
+        peakLive = Math.max(counted, oneHasLeft ? peakLive - 1 : peakLive);
+    }
+
+    /**
+     * Notes the end of a pause. Until this node has probed them, it lists members that came and went meanwhile beside
+     * their successors, and that count must not become the peak.
+     */
+    void onResume(long pauseNanos, long nowNanos) {
+        staleUntilNanos = Math.max(staleUntilNanos, nowNanos + Math.min(pauseNanos, SETTLE_NANOS));
     }
 
     /**

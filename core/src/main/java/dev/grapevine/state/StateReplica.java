@@ -191,6 +191,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         store.visible.deadlines.setTime(clock.wallMillis(), nowNanos);
         isJoining = context.isJoining();
         isColdStart = isJoining && context.isColdStart();
+        if (input instanceof Input.ClockJumped(long nanos) && nanos > 0) members.onResume(nanos, nowNanos);
+        if (input instanceof Input.MembershipChanged(MembershipEvent.Paused paused))
+            members.onResume(paused.pauseNanos(), nowNanos);
         members.onLiveCount(context.liveMembers(), isGracefulLeave(input), nowNanos);
         int first = effects.size();
         refreshMembers(input, context);

@@ -62,6 +62,12 @@ class GuaranteesTest {
         assertThat(Outcome.of(462_744_637_228L, false).violations()).isEmpty();
     }
 
+    /** In this seed a node slept through a rolling deploy, and then required a majority of the old and new members. */
+    @Test
+    void membersThatCameAndWentDuringAPauseBlockNoWait() {
+        assertThat(Outcome.of(431_093_673_484L, false).violations()).isEmpty();
+    }
+
     @Test
     void aSeedAlwaysGivesTheSameHistory() {
         assertThat(history(3)).isEqualTo(history(3));
