@@ -50,6 +50,12 @@ class GuaranteesTest {
         assertThat(Outcome.of(43, false).violations()).isEmpty();
     }
 
+    /** In this seed a dual-stack member swapped its addresses while it was failed, and the old path stayed "blocked". */
+    @Test
+    void aPathDoesNotOutliveTheMainAddress() {
+        assertThat(Outcome.of(431093676498L, false).violations()).isEmpty();
+    }
+
     /** In this seed a newcomer without UDP changed its address, and its connections went on naming the old one. */
     @Test
     void connectionsDoNotOutliveAnAddress() {

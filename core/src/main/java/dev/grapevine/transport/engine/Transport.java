@@ -352,11 +352,10 @@ public final class Transport {
 
     /** Handles a change of the member list, which the host already reflects; {@code before} is null for a join. */
     public void onMemberChanged(@Nullable Member before, Member member) {
-        if (before != null) {
-            // A path is known by a member's main address, which a dual-stack member may swap with its alternate.
-            Member holder = context.host.memberAt(before.address());
-            if (holder == null || !holder.address().equals(before.address())) paths.remove(before.address());
-        }
+        if (before != null) removePathUnlessMain(before.address());
+        Address alternate = member.alternateAddress();
+        if (alternate != null)
+            removePathUnlessMain(alternate); // the record of a failed member changes without an event
         Address address = member.address();
         if (before != null
                 && before.generation() == member.generation()
@@ -371,6 +370,12 @@ public final class Transport {
         if (isSameProcess && member.status() != Status.FAILED) return;
         if (before != null) pool.onPeerEnded(address);
         channels.close(address); // also for a new member: it would be the channel to the last one at that address
+    }
+
+    /** A path is known by a member's main address, which a dual-stack member may swap with its alternate. */
+    private void removePathUnlessMain(Address address) {
+        Member holder = context.host.memberAt(address);
+        if (holder == null || !holder.address().equals(address)) paths.remove(address);
     }
 
     // ---- encryption and counters
