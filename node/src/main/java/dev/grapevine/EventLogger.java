@@ -190,7 +190,8 @@ final class EventLogger {
             case UNKNOWN_VERSION -> "unsupported protocol version";
             default -> "malformed (" + rejected.reason() + ")";
         };
-        return "dropped " + rejected.packets() + " packets from " + rejected.from() + ": " + problem;
+        String packets = rejected.packets() == 1 ? "1 packet" : rejected.packets() + " packets";
+        return "dropped " + packets + " from " + rejected.from() + ": " + problem;
     }
 
     private void onMemberChanged(MemberChanged change) {
