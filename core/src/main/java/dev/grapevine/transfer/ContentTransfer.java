@@ -321,7 +321,7 @@ public final class ContentTransfer {
 
     private void onRequest(Address from, Request request) {
         UploadKey key = new UploadKey(from, request.id());
-        if (owner.content(request.id()) == null && !fetches.containsKey(request.id())) {
+        if (isAbsent(request.id())) {
             effects.add(new Effect.Send(from, new Absent(request.id())));
         } else if (uploads.size() < MAX_UPLOADS || uploads.containsKey(key)) {
             Upload upload = uploads.computeIfAbsent(key, absent -> new Upload());
@@ -329,6 +329,10 @@ public final class ContentTransfer {
             upload.hashes |= request.hashes();
             upload.untilNanos = nowNanos + timeoutNanos;
         }
+    }
+
+    private boolean isAbsent(ContentId id) {
+        return owner.content(id) == null && !fetches.containsKey(id);
     }
 
     /** Returns whether peers wait for chunks, so that {@link #serve} may have something to send. */
@@ -352,6 +356,10 @@ public final class ContentTransfer {
                 if (sent >= budgetBytes) break;
                 Upload upload = uploads.remove(key);
                 if (upload == null) continue;
+                if (isAbsent(key.id())) { // dropped while the request waited; the peer would wait for its timeout
+                    effects.add(new Effect.Send(key.peer(), new Absent(key.id())));
+                    continue;
+                }
                 sent += sendChunk(key, upload);
                 if (!upload.chunks.isEmpty() && upload.untilNanos >= nowNanos)
                     uploads.put(key, upload); // moves it to the end of the queue

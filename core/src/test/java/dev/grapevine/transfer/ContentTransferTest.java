@@ -170,6 +170,21 @@ class ContentTransferTest {
         return content;
     }
 
+    /** Under a bandwidth limit a request can wait for seconds, and the value may be overwritten meanwhile. */
+    @Test
+    void aHolderThatDropsRequestedContentSaysSo() {
+        Net net = new Net(2);
+        ContentId id = put(net, 0, bytes(3_000, 1)).id();
+        ContentTransfer holder = net.nodes.getFirst().transfers;
+        holder.onMessage(Net.address(1), new Request(id, 0, 1, false), 0);
+        net.nodes.getFirst().contents.clear();
+
+        holder.serve(Long.MAX_VALUE, MS);
+
+        assertThat(holder.poll()).isEqualTo(new ContentTransfer.Effect.Send(Net.address(1), new Absent(id)));
+        assertThat(holder.hasUploads()).isFalse();
+    }
+
     @ParameterizedTest(name = "{0} bytes")
     @ValueSource(ints = {0, 1, 65_536, 65_537, 3_000_000})
     void aContentFlowsThroughAChainOfNodesAndEachChunkTravelsOnce(int size) {
