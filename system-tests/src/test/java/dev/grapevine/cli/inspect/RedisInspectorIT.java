@@ -131,13 +131,16 @@ class RedisInspectorIT {
             assertThat(snapshot(observer).events())
                     .filteredOn(item -> List.of(victim, successor).contains(item.subject()))
                     .extracting(ClusterEvent::kind)
-                    .containsSubsequence("suspected", "failed", "votes-requested", "slots-moved", "promoted");
+                    .containsSubsequence("failed", "votes-requested", "slots-moved", "promoted");
             assertThat(lastEvent(observer, "promoted").subject()).isEqualTo(successor);
-            assertThat(String.join("\n", lastEvent(observer, "promoted").evidence()))
-                    .containsSubsequence(
-                            "suspects " + victim,
-                            victim + " is marked as failed",
-                            "requests votes to replace " + victim);
+            String evidence = String.join("\n", lastEvent(observer, "promoted").evidence());
+            assertThat(evidence)
+                    .containsSubsequence(victim + " is marked as failed", "requests votes to replace " + victim);
+            // Redis broadcasts FAIL, but only gossips PFAIL, which may therefore never reach the observer.
+            if (snapshot(observer).events().stream()
+                    .anyMatch(item ->
+                            item.kind().equals("suspected") && item.subject().equals(victim)))
+                assertThat(evidence).containsSubsequence("suspects " + victim, victim + " is marked as failed");
             RedisServers.await(() -> snapshot(observer).warnings().stream().noneMatch(item -> item.contains("slots")));
         }
         for (Jedis item : List.of(a, masters.get(2), b))
