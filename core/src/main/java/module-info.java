@@ -8,6 +8,16 @@ module dev.grapevine.core {
     exports dev.grapevine.core;
     exports dev.grapevine.membership;
     exports dev.grapevine.transport;
+    exports dev.grapevine.internal to
+            dev.grapevine,
+            dev.grapevine.testkit,
+            dev.grapevine.sim,
+            dev.grapevine.serf,
+            dev.grapevine.cassandra,
+            dev.grapevine.bitcoin;
+    exports dev.grapevine.coordinates.engine to
+            dev.grapevine,
+            dev.grapevine.serf;
     exports dev.grapevine.rumor to
             dev.grapevine,
             dev.grapevine.testkit,

@@ -10,7 +10,8 @@ module dev.grapevine.sim {
     uses dev.grapevine.sim.scenario.Protocol;
 
     exports dev.grapevine.sim;
-    exports dev.grapevine.sim.epidemic;
+    exports dev.grapevine.sim.epidemic to
+            dev.grapevine.cli;
     exports dev.grapevine.sim.replay to
             dev.grapevine.cli;
     exports dev.grapevine.sim.scenario to

@@ -6,5 +6,4 @@ module dev.grapevine.bitcoin {
 
     exports dev.grapevine.bitcoin;
     exports dev.grapevine.bitcoin.node;
-    exports dev.grapevine.bitcoin.wire;
 }

@@ -7,5 +7,4 @@ module dev.grapevine.cassandra {
 
     exports dev.grapevine.cassandra;
     exports dev.grapevine.cassandra.node;
-    exports dev.grapevine.cassandra.wire;
 }

@@ -7,5 +7,4 @@ module dev.grapevine.redis {
 
     exports dev.grapevine.redis;
     exports dev.grapevine.redis.node;
-    exports dev.grapevine.redis.bus;
 }

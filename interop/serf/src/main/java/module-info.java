@@ -7,7 +7,5 @@ module dev.grapevine.serf {
 
     exports dev.grapevine.serf;
     exports dev.grapevine.serf.node;
-    exports dev.grapevine.serf.memberlist;
-    exports dev.grapevine.serf.msgpack;
-    exports dev.grapevine.serf.rpc;
+    exports dev.grapevine.serf.types;
 }

@@ -19,7 +19,7 @@ import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.transport.engine.PacketsRejected;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.coordinates.CoordinateCommand;
+import dev.grapevine.coordinates.engine.CoordinateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
@@ -10,7 +10,7 @@ import dev.grapevine.core.RejectedException;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.SortedList;

@@ -2,12 +2,12 @@ package dev.grapevine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.GossipMode;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.nio.file.Path;
 import java.time.Duration;

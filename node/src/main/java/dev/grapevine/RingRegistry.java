@@ -1,6 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.Deadline;
 import dev.grapevine.ring.RingCommand;

@@ -1,7 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.List;

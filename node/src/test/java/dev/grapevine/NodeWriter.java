@@ -1,6 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.store.ChildProcess;
 import java.nio.file.Path;
 import java.util.StringJoiner;

@@ -2,7 +2,7 @@ package dev.grapevine.agent;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.keyring.LocalKeyring;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.runtime.HostName;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;

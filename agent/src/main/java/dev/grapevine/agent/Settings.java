@@ -11,7 +11,7 @@ import dev.grapevine.agent.dns.DnsSettings;
 import dev.grapevine.agent.health.Registration;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.agent.keyring.Key;
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

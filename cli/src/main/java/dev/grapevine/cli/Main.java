@@ -15,7 +15,7 @@ import dev.grapevine.cli.replay.ReplayCommand;
 import dev.grapevine.cli.sim.AdviseCommand;
 import dev.grapevine.cli.sim.ScenarioOptions;
 import dev.grapevine.core.GossipMode;
-import dev.grapevine.core.Version;
+import dev.grapevine.internal.Version;
 import dev.grapevine.serf.agent.SerfMain;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;

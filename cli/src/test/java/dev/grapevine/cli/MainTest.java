@@ -2,7 +2,7 @@ package dev.grapevine.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.Version;
+import dev.grapevine.internal.Version;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -2,7 +2,7 @@ package dev.grapevine.aggregate;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.AggregateResult;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.wire.Wire;

@@ -1,5 +1,6 @@
 package dev.grapevine.coordinates;
 
+import dev.grapevine.coordinates.engine.Vivaldi;
 import java.util.Arrays;
 
 /**
@@ -19,11 +20,6 @@ public record Coordinate(double[] vec, double error, double adjustment, double h
         vec = vec.clone();
     }
 
-    /** Returns the first coordinate of every node. */
-    public static Coordinate origin() {
-        return new Coordinate(new double[DIMENSIONS], Vivaldi.ERROR_MAX, 0, Vivaldi.HEIGHT_MIN);
-    }
-
     @Override
     public double[] vec() {
         return vec.clone();
@@ -39,26 +35,11 @@ public record Coordinate(double[] vec, double error, double adjustment, double h
 
     /** Returns the estimated round trip, nanoseconds, {@code >= 0}. */
     public long distanceNanos(Coordinate other) {
-        double raw = rawDistance(other);
+        double squares = 0;
+        for (int i = 0; i < vec.length; i++) squares += (vec[i] - other.vec[i]) * (vec[i] - other.vec[i]);
+        double raw = Math.sqrt(squares) + height + other.height;
         double adjusted = raw + adjustment + other.adjustment;
         return (long) ((adjusted > 0 ? adjusted : raw) * 1e9);
-    }
-
-    double rawDistance(Coordinate other) {
-        return magnitude(minus(other)) + height + other.height;
-    }
-
-    /** Returns the vector from the other coordinate to this one. */
-    double[] minus(Coordinate other) {
-        double[] difference = new double[vec.length];
-        for (int i = 0; i < vec.length; i++) difference[i] = vec[i] - other.vec[i];
-        return difference;
-    }
-
-    static double magnitude(double[] vec) {
-        double sum = 0;
-        for (double axis : vec) sum += axis * axis;
-        return Math.sqrt(sum);
     }
 
     @Override

@@ -54,7 +54,11 @@ public record Evidence(
         return text.toString();
     }
 
-    /** Returns a copy with a different status and incarnation. */
+    /**
+     * Returns a copy with a different status and incarnation.
+     *
+     * @hidden
+     */
     public Evidence withStatus(Status status, long incarnation) {
         return new Evidence(
                 atMillis,
@@ -69,7 +73,11 @@ public record Evidence(
                 reason);
     }
 
-    /** Returns a copy with the given probes; {@code localHealth} is that of the node that ran them. */
+    /**
+     * Returns a copy with the given probes; {@code localHealth} is that of the node that ran them.
+     *
+     * @hidden
+     */
     public Evidence withProbes(List<String> confirmers, List<Observation> observations, int localHealth) {
         return new Evidence(
                 atMillis,

@@ -1,7 +1,7 @@
 package dev.grapevine.membership;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.wire.Hash;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.wire.Wire;
 import java.util.List;
 import java.util.Objects;
@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  * @param address its UDP and TCP address
  * @param minProtocol oldest supported version of the native protocol, {@code 1..255}
  * @param maxProtocol newest supported version, {@code minProtocol..255}
- * @param rings the rings that it takes part in
+ * @param rings for internal use
  * @param alternateAddress a dual-stack member's address in the other family, for peers that lack the family of {@code
  *     address}; null if it has none
  */
+@SuppressWarnings("exports") // the rings are for this project's own modules
 public record Member(
         String name,
         long generation,
@@ -45,9 +46,6 @@ public record Member(
      */
     public static final long MAX_INCARNATION = (1L << 40) - 1;
 
-    private static final long MAX_PLAUSIBLE_GENERATION = 1L << 43; // milliseconds until the year 2248
-    private static final long MAX_PLAUSIBLE_STEP = 1L << 20;
-
     /** Creates a member without rings or an alternate address. */
     public Member(
             String name,
@@ -61,6 +59,11 @@ public record Member(
         this(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, List.of(), null);
     }
 
+    /**
+     * Checks the ranges.
+     *
+     * @hidden
+     */
     public Member {
         rings = List.copyOf(rings);
         if (!Wire.isValidUnicode(name))
@@ -78,6 +81,16 @@ public record Member(
         if (minProtocol < 1 || maxProtocol < minProtocol || maxProtocol > 255)
             throw new IllegalArgumentException(
                     "minProtocol..maxProtocol must be a range in 1..255: " + minProtocol + ".." + maxProtocol);
+    }
+
+    /**
+     * Returns the rings that the member takes part in.
+     *
+     * @hidden
+     */
+    @Override
+    public List<OpenRing> rings() {
+        return rings;
     }
 
     // Compares the most selective fields first, because a mass join compares millions of members.
@@ -99,7 +112,7 @@ public record Member(
 
     @Override
     public int hashCode() {
-        return versionHash();
+        return (name.hashCode() * 31 + Long.hashCode(generation)) * 31 + Long.hashCode(incarnation);
     }
 
     /**
@@ -125,7 +138,11 @@ public record Member(
         return other.equals(address) || other.equals(alternateAddress);
     }
 
-    /** Returns a copy with a different status and incarnation. */
+    /**
+     * Returns a copy with a different status and incarnation.
+     *
+     * @hidden
+     */
     public Member withStatus(Status status, long incarnation) {
         if (status == this.status && incarnation == this.incarnation) return this; // preserves interning
         return new Member(
@@ -141,7 +158,11 @@ public record Member(
                 alternateAddress);
     }
 
-    /** Returns a copy with different tags and incarnation. */
+    /**
+     * Returns a copy with different tags and incarnation.
+     *
+     * @hidden
+     */
     public Member withTags(Tags tags, long incarnation) {
         return new Member(
                 name,
@@ -156,7 +177,11 @@ public record Member(
                 alternateAddress);
     }
 
-    /** Returns a copy with different rings. */
+    /**
+     * Returns a copy with different rings.
+     *
+     * @hidden
+     */
     public Member withRings(List<OpenRing> rings) {
         return new Member(
                 name,
@@ -171,100 +196,35 @@ public record Member(
                 alternateAddress);
     }
 
-    /** Returns a copy with a different address and incarnation. An alternate address of the same family is dropped. */
+    /**
+     * Returns a copy with a different address and incarnation. An alternate address of the same family is dropped.
+     *
+     * @hidden
+     */
     public Member withAddress(Address address, long incarnation) {
         Address alternate = address.v6() == this.address.v6() ? alternateAddress : null;
         return new Member(
                 name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternate);
     }
 
-    /** Returns a copy with a different alternate address; null for none. */
+    /**
+     * Returns a copy with a different alternate address; null for none.
+     *
+     * @hidden
+     */
     public Member withAlternateAddress(@Nullable Address alternate) {
         return new Member(
                 name, generation, incarnation, status, address, tags, minProtocol, maxProtocol, rings, alternate);
     }
 
     /**
-     * Returns this member as alive, superseding every update up to {@code incarnation}: with the next incarnation or,
-     * if those are exhausted, the next generation. Returns this member unchanged if both are exhausted.
+     * Returns this member as alive in the given generation, with incarnation 0.
      *
-     * @param incarnation the incarnation to supersede, {@code 0..MAX_INCARNATION}
+     * @hidden
      */
-    public Member supersede(long incarnation) {
-        if (incarnation < MAX_INCARNATION) return withStatus(Status.ALIVE, incarnation + 1);
-        return generation < MAX_GENERATION ? withGeneration(generation + 1) : this;
-    }
-
-    /** Returns this member as alive in the given generation, with incarnation 0. */
     public Member withGeneration(long generation) {
         return new Member(
                 name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol, rings, alternateAddress);
-    }
-
-    /**
-     * Returns whether an update supersedes this record. The higher generation wins, then the higher incarnation, then
-     * the later {@link Status}. This is a total order, so merging is commutative, associative and idempotent. An
-     * implausible update never wins.
-     */
-    public boolean isOlderThan(long generation, long incarnation, Status status) {
-        if (!isPlausibleSuccessor(generation, incarnation)) return false;
-        if (this.generation != generation) return this.generation < generation;
-        if (this.incarnation != incarnation) return this.incarnation < incarnation;
-        return this.status.compareTo(status) < 0;
-    }
-
-    /**
-     * Returns whether these numbers could follow the current ones. Real numbers grow in small steps or follow a clock,
-     * so this check keeps a forged update from exhausting the range.
-     */
-    public boolean isPlausibleSuccessor(long generation, long incarnation) {
-        return generation <= Math.max(MAX_PLAUSIBLE_GENERATION, this.generation + MAX_PLAUSIBLE_STEP)
-                && (generation != this.generation || incarnation <= this.incarnation + MAX_PLAUSIBLE_STEP);
-    }
-
-    /** Returns a well-distributed 64-bit hash of a name, stable across JVMs. */
-    public static long hash(String name) {
-        long hash = 0xCBF2_9CE4_8422_2325L;
-        for (int i = 0, n = name.length(); i < n; i++) hash = (hash ^ name.charAt(i)) * 0x0000_0100_0000_01B3L;
-        return Hash.mix(hash);
-    }
-
-    /**
-     * Returns a non-zero 32-bit hash of the name. Packets are bound to it, so that a process of another cluster that has
-     * taken over the address drops them.
-     */
-    public int nameTag() {
-        return nameTag(name);
-    }
-
-    /** Returns the {@link #nameTag()} of a member with this name. */
-    public static int nameTag(String name) {
-        int tag = (int) hash(name);
-        return tag == 0 ? 1 : tag;
-    }
-
-    /**
-     * Returns a non-zero 32-bit hash of name and generation. Probes carry it, so that a new process at the same address
-     * does not ack for a dead one.
-     */
-    public int identityTag() {
-        int tag = (int) Hash.mix(hash(name) ^ generation * 0x9E37_79B9_7F4A_7C15L);
-        return tag == 0 ? 1 : tag;
-    }
-
-    /**
-     * Returns a non-zero 32-bit hash of the fields that all nodes must eventually agree on. Suspicion is temporary, so
-     * a suspect hashes as alive.
-     */
-    public int versionHash() {
-        return versionHash(hash(name));
-    }
-
-    /** Returns {@link #versionHash()}, given the precomputed hash of the name. */
-    public int versionHash(long nameHash) {
-        int stableStatus = status == Status.SUSPECT ? 0 : status.ordinal();
-        int hash = (int) Hash.mix(Hash.mix(nameHash ^ generation) + incarnation * 4 + stableStatus);
-        return hash == 0 ? 1 : hash;
     }
 
     @Override

@@ -59,7 +59,11 @@ public final class Tags {
         return sizeBytes;
     }
 
-    /** Visits the tags as a string map. */
+    /**
+     * Visits the tags as a string map.
+     *
+     * @hidden
+     */
     @SuppressWarnings("exports") // for this project's own modules
     public Tags visitFields(Fields f) {
         Map<String, String> visited = f.stringMap(byKey, MAX_BYTES / 3, MAX_BYTES);

@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.wire.Encodable;
 import java.util.List;
 
@@ -39,7 +39,7 @@ public interface Protocol<M extends Encodable, C> {
 
         /**
          * A probe is about to be sent to this peer; a message sent now is piggybacked on it. Only {@link
-         * dev.grapevine.coordinates.CoordinateProtocol} receives this.
+         * dev.grapevine.coordinates.engine.CoordinateProtocol} receives this.
          */
         record BeforeProbe<M, C>(Address peer) implements Input<M, C> {}
 

@@ -1,7 +1,7 @@
 package dev.grapevine.query;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;

@@ -1,8 +1,8 @@
 package dev.grapevine.recording;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Recordable;
-import dev.grapevine.core.Secret;
+import dev.grapevine.internal.Recordable;
+import dev.grapevine.internal.Secret;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;

@@ -1,6 +1,6 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.core.Recordable;
+import dev.grapevine.internal.Recordable;
 import java.util.List;
 
 /** The slots that a node owns, each with the fencing token under which it was acquired. Immutable. */

@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.ring.Coordination.Goal;
 import java.util.List;
 import java.util.SortedSet;

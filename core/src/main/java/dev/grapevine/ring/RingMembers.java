@@ -1,9 +1,10 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.ring.OwnerTable.Participant;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ public final class RingMembers {
                     member,
                     ring,
                     new Participant(member.name(), ring.weight(), zone(member)),
-                    Hash.join(member.identityTag(), ring.weight()),
+                    Hash.join(MemberHashes.identityTag(member), ring.weight()),
                     weightError(member.tags()).isEmpty());
         }
     }

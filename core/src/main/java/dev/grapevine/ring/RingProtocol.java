@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import java.util.ArrayDeque;

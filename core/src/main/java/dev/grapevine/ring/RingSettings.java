@@ -1,7 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.internal.OpenRing;
 
 /**
  * How a node takes part in a ring.

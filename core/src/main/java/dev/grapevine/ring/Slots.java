@@ -1,6 +1,6 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.core.Recordable;
+import dev.grapevine.internal.Recordable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import java.util.Arrays;

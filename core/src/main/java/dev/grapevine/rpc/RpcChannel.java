@@ -1,8 +1,8 @@
 package dev.grapevine.rpc;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.DeadlineHeap;
-import dev.grapevine.core.DeadlineHeap.Alarm;
+import dev.grapevine.internal.DeadlineHeap;
+import dev.grapevine.internal.DeadlineHeap.Alarm;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.rpc.RpcMessage.Body;

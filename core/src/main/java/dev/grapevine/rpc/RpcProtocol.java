@@ -3,8 +3,8 @@ package dev.grapevine.rpc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.DeadlineHeap;
-import dev.grapevine.core.DeadlineHeap.Alarm;
+import dev.grapevine.internal.DeadlineHeap;
+import dev.grapevine.internal.DeadlineHeap.Alarm;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;

@@ -7,7 +7,7 @@ import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
 import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;

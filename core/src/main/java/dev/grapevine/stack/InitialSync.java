@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
@@ -270,7 +271,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private long pollIntervalNanos(ProtocolContext context) {
         if (silentPolls < 2 || isAwaited()) return POLL_INTERVAL_NANOS;
         long nanos = POLL_INTERVAL_NANOS << Math.min(silentPolls - 1, MAX_BACKOFF_SHIFT);
-        return nanos - Math.floorMod(Member.hash(context.self().name()), nanos / 2);
+        return nanos - Math.floorMod(MemberHashes.hash(context.self().name()), nanos / 2);
     }
 
     private boolean isAwaited() {

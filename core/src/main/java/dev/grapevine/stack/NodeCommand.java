@@ -1,7 +1,7 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Command;
-import dev.grapevine.core.Secret;
+import dev.grapevine.internal.Secret;
 
 /** Commands for key management and inspection. All complete with {@link Done}. */
 public sealed interface NodeCommand extends Command {

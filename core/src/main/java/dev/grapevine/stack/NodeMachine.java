@@ -1,6 +1,6 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.coordinates.CoordinateProtocol;
+import dev.grapevine.coordinates.engine.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Command;
@@ -11,7 +11,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.WallClock;
@@ -29,7 +29,7 @@ import dev.grapevine.swim.Message;
 import dev.grapevine.swim.Route;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicProtocol;
-import dev.grapevine.transport.CheckPath;
+import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.engine.Delivery;

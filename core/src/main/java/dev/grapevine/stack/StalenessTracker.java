@@ -1,7 +1,7 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;

@@ -1,7 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.state.StateMessage.Transfer;
 import dev.grapevine.transfer.ContentId;
 import dev.grapevine.transfer.TransferMessage.Chunk;

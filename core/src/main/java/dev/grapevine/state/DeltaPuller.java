@@ -1,7 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Offer;
 import dev.grapevine.state.StateMessage.OriginVersion;

@@ -2,7 +2,7 @@ package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Convergence;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;

@@ -1,6 +1,6 @@
 package dev.grapevine.state;
 
-import dev.grapevine.core.Recordable;
+import dev.grapevine.internal.Recordable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package dev.grapevine.swim;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Hash;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -41,7 +42,7 @@ final class AddressIndex {
 
     /** Handles a member that was removed, or whose addresses have changed. */
     void onGone(Member member) {
-        formerNameTags.putLast(member.address(), member.nameTag());
+        formerNameTags.putLast(member.address(), MemberHashes.nameTag(member));
         if (formerNameTags.size() > MAX_FORMER) formerNameTags.pollFirstEntry();
     }
 
@@ -59,10 +60,10 @@ final class AddressIndex {
         return best;
     }
 
-    /** Returns the {@link Member#nameTag} of the member that has or last had this address; 0 if that is not known. */
+    /** Returns the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the member that has or last had this address; 0 if that is not known. */
     int nameTagAt(Address address) {
         Member member = memberAt(address);
-        return member == null ? formerNameTags.getOrDefault(address, 0) : member.nameTag();
+        return member == null ? formerNameTags.getOrDefault(address, 0) : MemberHashes.nameTag(member);
     }
 
     private void rebuild() {

@@ -2,6 +2,7 @@ package dev.grapevine.swim;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.MemberHashes;
 import java.util.Arrays;
 
 /**
@@ -229,10 +230,10 @@ final class AntiEntropy {
             return;
         }
         Member local = row < 0 ? null : context.table.member(row);
-        if (local != null && !local.isOlderThan(remote.generation(), remote.incarnation(), remote.status())) {
+        if (local != null && !MemberOrder.isOlderThan(local, remote.generation(), remote.incarnation(), remote.status())) {
             // Our record is newer. Send it back, so that one exchange updates both sides.
-            if (remote.isOlderThan(local.generation(), local.incarnation(), local.status())
-                    && local.versionHash() != remote.versionHash()) context.send(from, new Message.MemberRecord(local));
+            if (MemberOrder.isOlderThan(remote, local.generation(), local.incarnation(), local.status())
+                    && MemberHashes.versionHash(local) != MemberHashes.versionHash(remote)) context.send(from, new Message.MemberRecord(local));
             if (remote.isLive() && local.status() == Status.FAILED)
                 prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
             return;

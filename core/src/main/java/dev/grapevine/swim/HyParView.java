@@ -1,7 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

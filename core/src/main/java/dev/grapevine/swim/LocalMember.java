@@ -135,7 +135,7 @@ final class LocalMember {
         Member self = context.self.member;
         if (self.status() == Status.LEFT) return;
         if (address.equals(self.address()) && Objects.equals(alternate, self.alternateAddress())) return;
-        Member next = self.supersede(self.incarnation());
+        Member next = MemberOrder.supersede(self, self.incarnation());
         announce(next.withAddress(address, next.incarnation()).withAlternateAddress(alternate));
     }
 
@@ -150,7 +150,7 @@ final class LocalMember {
         Member self = context.self.member;
         resumedNanos = context.nowNanos;
         pausedIncarnation = self.incarnation();
-        if (!context.view().needsAgreement()) announce(self.supersede(self.incarnation())); // only neighbors hear it
+        if (!context.view().needsAgreement()) announce(MemberOrder.supersede(self, self.incarnation())); // only neighbors hear it
         else
             for (Member peer :
                     context.table.sample(context.settings.gossipFanout(), context.self, null, context.random))
@@ -186,7 +186,7 @@ final class LocalMember {
     private void onAdmitted(long generation) {
         conflicting = null;
         Member self = context.self.member;
-        if (generation > self.generation() && self.isPlausibleSuccessor(generation, 0))
+        if (generation > self.generation() && MemberOrder.isPlausibleSuccessor(self, generation, 0))
             announce(self.withGeneration(generation));
     }
 
@@ -194,7 +194,7 @@ final class LocalMember {
     void onClaim(long generation, long incarnation, Status status, @Nullable Member claim, Route from) {
         Member self = context.self.member;
         if (self.status() == Status.LEFT) return; // this node is leaving and need not refute
-        if (!self.isPlausibleSuccessor(generation, incarnation)) return;
+        if (!MemberOrder.isPlausibleSuccessor(self, generation, incarnation)) return;
         Member other = claim == null || claim.address().equals(self.address())
                 ? null
                 : claim; // possibly our own earlier address
@@ -220,13 +220,13 @@ final class LocalMember {
                 if (!partitioned && context.flapDamper.suppressesRefutation(incarnation, status)) return;
                 if (status == Status.SUSPECT || status == Status.FAILED && !partitioned) context.health.increment(1);
             }
-            announce(context.self.member.supersede(incarnation));
+            announce(MemberOrder.supersede(context.self.member, incarnation));
             // Send the refutation straight to the sender, ahead of gossip.
             context.send(from, new Update.Alive(context.self.member, 0));
         } else if (incarnation > self.incarnation()
                 || incarnation == self.incarnation() && !hasSameAddressAndTags(claim, self)) {
             // Same generation but a different record: it is from an earlier run or a cloned host.
-            announce(self.supersede(incarnation));
+            announce(MemberOrder.supersede(self, incarnation));
             if (other != null) challenge(other, from);
         }
     }

@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.Message.Announce;
 import dev.grapevine.swim.Message.Announce.Kind;
 import java.util.ArrayList;
@@ -206,7 +207,7 @@ final class MemberAnnouncer {
         private boolean includes(int row) {
             if (nameHashes.length == 0)
                 nameHashes = members.stream()
-                        .mapToLong(member -> Member.hash(member.name()))
+                        .mapToLong(member -> MemberHashes.hash(member.name()))
                         .sorted()
                         .toArray();
             return Arrays.binarySearch(nameHashes, context.table.hash(row)) >= 0;

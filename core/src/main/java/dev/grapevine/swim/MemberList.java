@@ -95,7 +95,7 @@ final class MemberList {
             return true;
         }
         Member before = context.table.member(row);
-        if (!before.isOlderThan(claim.generation(), claim.incarnation(), Status.ALIVE)) {
+        if (!MemberOrder.isOlderThan(before, claim.generation(), claim.incarnation(), Status.ALIVE)) {
             if (claim.generation() < before.generation() && !from.isStream()) correctStaleIdentity(claim, before, from);
             return false;
         }
@@ -123,7 +123,7 @@ final class MemberList {
      */
     private boolean hasTombstone(Member claim, Route from) {
         Member left = tombstones.get(claim.name());
-        if (left == null || left.isOlderThan(claim.generation(), claim.incarnation(), claim.status())) return false;
+        if (left == null || MemberOrder.isOlderThan(left, claim.generation(), claim.incarnation(), claim.status())) return false;
         if (!from.isStream()) context.send(from, new Message.MemberRecord(left));
         return true;
     }
@@ -170,7 +170,7 @@ final class MemberList {
             self.onClaim(left.generation(), left.incarnation(), Status.LEFT, null, from);
             return;
         }
-        if (state == null || !state.member.isOlderThan(left.generation(), left.incarnation(), Status.LEFT)) return;
+        if (state == null || !MemberOrder.isOlderThan(state.member, left.generation(), left.incarnation(), Status.LEFT)) return;
         // For a newer generation this node knows only that it left. The old address no longer matters.
         Member departed = state.member.generation() == left.generation()
                 ? state.member

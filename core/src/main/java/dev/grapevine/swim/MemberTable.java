@@ -3,6 +3,7 @@ package dev.grapevine.swim;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -65,12 +66,12 @@ final class MemberTable {
         return state;
     }
 
-    /** Returns the {@link Member#hash} of the member's name. */
+    /** Returns the {@link dev.grapevine.protocol.MemberHashes#hash} of the member's name. */
     long hash(int row) {
         return hashes[row];
     }
 
-    /** Returns the {@link Member#versionHash}; 0 if the member has left, because nodes need not agree on those. */
+    /** Returns the {@link dev.grapevine.protocol.MemberHashes#versionHash}; 0 if the member has left, because nodes need not agree on those. */
     int versionHash(int row) {
         return versions[row];
     }
@@ -100,7 +101,7 @@ final class MemberTable {
 
     /** Returns the row of that member, -1 if the name is unknown. */
     int row(String name) {
-        long hash = Member.hash(name);
+        long hash = MemberHashes.hash(name);
         int mask = index.length - 1;
         for (int i = slot(hash); ; i = i + 1 & mask) {
             int row = index[i] - 1;
@@ -143,7 +144,7 @@ final class MemberTable {
         int row = size;
         members[row] = member;
         provenance[row] = origin;
-        hashes[row] = Member.hash(member.name());
+        hashes[row] = MemberHashes.hash(member.name());
         link(size++);
         addresses.onAdded(row);
         updateTotals(row, 1);
@@ -261,7 +262,7 @@ final class MemberTable {
         if (member.isLive()) live += delta;
         if (member.status() == Status.FAILED) failed += delta;
         if (member.status() == Status.SUSPECT) suspects += delta;
-        if (delta > 0) versions[row] = member.status() == Status.LEFT ? 0 : member.versionHash(hashes[row]);
+        if (delta > 0) versions[row] = member.status() == Status.LEFT ? 0 : MemberHashes.versionHash(member, hashes[row]);
         digest ^= versions[row];
         bucketDigests[TableDigest.bucket(hashes[row], TableDigest.MAX_BITS)] ^= versions[row];
     }

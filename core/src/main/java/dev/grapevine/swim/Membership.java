@@ -5,9 +5,9 @@ import dev.grapevine.core.CloseReason;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -198,7 +198,7 @@ public final class Membership {
         // The joiner remembers a member at this address, and belongs to another cluster for all we know.
         if (message instanceof Message.Join join
                 && join.receiver() != 0
-                && join.receiver() != context.self.member.nameTag()) return;
+                && join.receiver() != MemberHashes.nameTag(context.self.member)) return;
         if (!from.address().equals(context.self.member.address())) {
             if (context.health.onPacket(from.address())) antiEntropy.startCatchUp();
         }
@@ -216,7 +216,7 @@ public final class Membership {
                     self.expireConflict();
                     suspicions.checkSelfPreservation();
                     if (context.flapDamper.tryRelease())
-                        self.announce(context.self.member.supersede(context.flapDamper.claimedIncarnation()));
+                        self.announce(MemberOrder.supersede(context.self.member, context.flapDamper.claimedIncarnation()));
                     MemberState next = view.nextToProbe();
                     if (next != null) prober.probe(next, Prober.Purpose.ROUTINE);
                     view.onProbeInterval();
@@ -243,12 +243,12 @@ public final class Membership {
 
     private void setRings(List<OpenRing> rings) {
         Member member = context.self.member;
-        if (!leaving) self.announce(member.supersede(member.incarnation()).withRings(rings));
+        if (!leaving) self.announce(MemberOrder.supersede(member, member.incarnation()).withRings(rings));
     }
 
     private void changeSelf(Address address, Tags tags) {
         if (leaving) return;
-        Member next = context.self.member.supersede(context.self.member.incarnation());
+        Member next = MemberOrder.supersede(context.self.member, context.self.member.incarnation());
         self.announce(next.withAddress(address, next.incarnation()).withTags(tags, next.incarnation()));
     }
 
@@ -324,7 +324,7 @@ public final class Membership {
         return context.table.addresses.memberAt(address);
     }
 
-    /** Returns the {@link Member#nameTag} of the member that has or last had this address; 0 if that is not known. */
+    /** Returns the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the member that has or last had this address; 0 if that is not known. */
     public int nameTagAt(Address address) {
         // Neighbors in a partial view come and go, so their former addresses say nothing.
         return hasPartialView() && memberAt(address) == null ? 0 : context.table.addresses.nameTagAt(address);

@@ -1,10 +1,9 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Message.Update;
 import java.util.ArrayList;

@@ -39,7 +39,7 @@ public sealed interface Message extends Encodable {
      * Probes a member.
      *
      * @param sequence of the probe, {@code 0..0xFFFF}; echoed in the ack
-     * @param target {@link Member#identityTag()} of the probed member; 0 for any
+     * @param target {@link dev.grapevine.protocol.MemberHashes#identityTag} of the probed member; 0 for any
      * @param digest of the prober's state, 0 for none
      */
     record Ping(int sequence, int target, int digest) implements Message {}
@@ -63,7 +63,7 @@ public sealed interface Message extends Encodable {
     /**
      * Asks the node at {@code to} to admit the sender. The reply is an {@link Announce}.
      *
-     * @param receiver the {@link Member#nameTag} of the only member that may accept it; 0 for any
+     * @param receiver the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the only member that may accept it; 0 for any
      */
     record Join(Member self, Address to, int receiver) implements Message {
         /** Creates a join that any member accepts. */
@@ -77,7 +77,7 @@ public sealed interface Message extends Encodable {
      * MemberAnnouncer}. A joiner that finds itself in the list has been admitted, with the generation given there.
      *
      * @param sequence echoed in an {@link Ack} if this came over TCP, {@code 0..0xFFFF}
-     * @param from first {@link Member#hash} of the range, which may wrap around
+     * @param from first {@link dev.grapevine.protocol.MemberHashes#hash} of the range, which may wrap around
      * @param to last hash of the range
      * @param members the new or returned members
      * @param others the other live members if the receiver is a joiner that needs the table; otherwise empty

@@ -1,6 +1,5 @@
 package dev.grapevine.swim;
 
-import dev.grapevine.membership.MembershipSettings;
 import java.util.Locale;
 
 /**

@@ -7,6 +7,7 @@ import dev.grapevine.membership.Observation;
 import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -191,7 +192,7 @@ final class Prober {
         // all-to-all table comparisons.
         boolean bulk = probe.purpose == Purpose.BULK_RECONNECT || probe.purpose == Purpose.CHECK_CLAIM;
         probe.digest = bulk ? 0 : context.digest();
-        return new Message.Ping(probe.sequence, probe.target.identityTag(), probe.digest);
+        return new Message.Ping(probe.sequence, MemberHashes.identityTag(probe.target), probe.digest);
     }
 
     private long timeout(MemberState state) {
@@ -241,7 +242,7 @@ final class Prober {
             probe.requestedNanos = context.nowNanos;
             probe.relays = new LinkedHashMap<>();
             probe.nacked = new HashSet<>();
-            Message request = new Message.PingRequest(sequence, probe.target.identityTag(), probe.target.address());
+            Message request = new Message.PingRequest(sequence, MemberHashes.identityTag(probe.target), probe.target.address());
             for (Member relay : chooseRelays(probe)) {
                 probe.relays.put(relay.address(), relay.name());
                 context.send(relay.address(), request);
@@ -458,7 +459,7 @@ final class Prober {
     void onPing(Message.Ping ping, Route from, boolean leaving, AntiEntropy antiEntropy) {
         if (leaving) return;
         Member self = context.self.member;
-        if (ping.target() != 0 && ping.target() != self.identityTag()) {
+        if (ping.target() != 0 && ping.target() != MemberHashes.identityTag(self)) {
             // The ping was meant for an earlier process at this address. Reply with the current identity.
             context.send(from, new Message.MemberRecord(self));
             return;

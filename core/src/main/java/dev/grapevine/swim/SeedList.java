@@ -2,6 +2,7 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -172,7 +173,7 @@ final class SeedList {
     void addKnownPeers(List<KnownPeer> peers) {
         for (KnownPeer peer : peers) {
             Address address = peer.address();
-            if (!peer.name().isEmpty()) knownNameTags.put(address, Member.nameTag(peer.name()));
+            if (!peer.name().isEmpty()) knownNameTags.put(address, MemberHashes.nameTag(peer.name()));
             add(new Seed(false, address.host(), address.port(), List.of(address)));
         }
     }

@@ -121,7 +121,7 @@ final class SuspicionTracker {
             if (countRecent() < MASS_FAILURE_SUSPECTS)
                 context.disseminate(new Update.Suspect(member.name(), member.generation(), incarnation, reporter, hops)
                         .forwarded());
-        } else if (member.isOlderThan(member.generation(), incarnation, Status.SUSPECT))
+        } else if (MemberOrder.isOlderThan(member, member.generation(), incarnation, Status.SUSPECT))
             startSuspicion(state, incarnation, reporter, List.of(), from.address(), hops);
     }
 
@@ -320,7 +320,7 @@ final class SuspicionTracker {
             return;
         }
         if (state == null || state.member.generation() != update.generation()) return;
-        if (!state.member.isOlderThan(update.generation(), update.incarnation(), Status.FAILED)) return;
+        if (!MemberOrder.isOlderThan(state.member, update.generation(), update.incarnation(), Status.FAILED)) return;
         if (!state.member.isLive()) {
             if (state.member.status() == Status.FAILED) {
                 memberList.replace(state, state.member.withStatus(Status.FAILED, update.incarnation()));

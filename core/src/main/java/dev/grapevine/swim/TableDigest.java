@@ -20,7 +20,7 @@ public final class TableDigest {
         return Math.max(MIN_BITS, Math.min(MAX_BITS, 29 - Integer.numberOfLeadingZeros(Math.max(1, members))));
     }
 
-    /** Returns the bucket among {@code 2^bits} of a name with that {@link Member#hash}. */
+    /** Returns the bucket among {@code 2^bits} of a name with that {@link dev.grapevine.protocol.MemberHashes#hash}. */
     static int bucket(long nameHash, int bits) {
         return (int) (nameHash >>> 64 - bits);
     }

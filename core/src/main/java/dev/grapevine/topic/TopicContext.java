@@ -2,7 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.wire.Fields;

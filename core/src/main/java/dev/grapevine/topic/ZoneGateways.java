@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -17,7 +18,7 @@ import java.util.TreeMap;
 final class ZoneGateways {
     static final int RANKS = 3;
 
-    private static final Comparator<Member> BY_HASH = Comparator.comparingLong(member -> Member.hash(member.name()));
+    private static final Comparator<Member> BY_HASH = Comparator.comparingLong(member -> MemberHashes.hash(member.name()));
 
     private final Map<String, List<Member>> byZone = new TreeMap<>();
 

@@ -1,7 +1,7 @@
 package dev.grapevine.transfer;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.transfer.TransferMessage.Absent;
 import dev.grapevine.transfer.TransferMessage.Chunk;
 import dev.grapevine.transfer.TransferMessage.Hashes;

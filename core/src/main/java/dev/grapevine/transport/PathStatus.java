@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param udp whether a UDP packet and its reply pass
  * @param tcp whether this node can open a connection that the peer answers
  * @param maxPacketBytes the largest UDP payload that is sent to the peer
- * @param isMtuReduced whether larger packets, within {@link TransportSettings#maxPacketBytes}, were tried and dropped
+ * @param isMtuReduced whether larger packets, within the node's {@code maxPacketBytes}, were tried and dropped
  * @param relay the member that forwards the traffic because neither protocol works; null for none
  */
 public record PathStatus(

@@ -1,7 +1,4 @@
-/**
- * The transport under all protocols of a node. It chooses between UDP, TCP and a relay for each peer, knows the path MTU
- * and encrypts ({@code docs/explanation/protocols/transport.md}).
- */
+/** The modes of a node's transport, and what it knows about the path to a peer. */
 @NullMarked
 package dev.grapevine.transport;
 

@@ -3,6 +3,7 @@ package dev.grapevine.membership;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import dev.grapevine.swim.MembershipSettings;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -13,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("mutation")
 class MembershipSettingsTest {
     private static MembershipSettings lanWith(String name, int value) {
-        MembershipSettings lan = MembershipSettings.of(MembershipSettings.Profile.LAN);
+        MembershipSettings lan = MembershipSettings.of(Profile.LAN);
         Map<String, Integer> changed = Map.of(name, value);
         return new MembershipSettings(
                 lan.probeIntervalNanos(),

@@ -1,6 +1,6 @@
 package dev.grapevine.protocol;
 
-import dev.grapevine.coordinates.CoordinateProtocol;
+import dev.grapevine.coordinates.engine.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;

@@ -11,7 +11,8 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.Profile;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message;
@@ -38,7 +39,7 @@ class HostileBytesTest {
     private final Effects effects = new Effects();
 
     private static NodeMachine node(int id, @Nullable EncryptionKeys keys) {
-        MembershipSettings membership = MembershipSettings.of(MembershipSettings.Profile.LAN);
+        MembershipSettings membership = MembershipSettings.of(Profile.LAN);
         return new NodeMachine(NodeNet.settings("c", "n" + id, 1000, address(id), keys, id, membership), random(id));
     }
 

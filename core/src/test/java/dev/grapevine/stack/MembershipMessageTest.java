@@ -11,6 +11,7 @@ import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.HyParView;
 import dev.grapevine.swim.Message;
 import dev.grapevine.swim.Message.FailureReport;
@@ -55,7 +56,7 @@ class MembershipMessageTest {
                 new Message.Nack(0xFFFF),
                 new Message.ConfirmRequest("a", 1, 2),
                 new Message.Join(member(1), address(2)),
-                new Message.Join(member(1), address(2), member(2).nameTag()),
+                new Message.Join(member(1), address(2), MemberHashes.nameTag(member(2))),
                 new Message.Join(EXTREME_MEMBER, EXTREME_MEMBER.address()),
                 new Message.MemberRecord(EXTREME_MEMBER.withAlternateAddress(address(1))),
                 new Message.ObservedAddress(EXTREME_MEMBER.address()),

@@ -8,7 +8,8 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.Profile;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.HyParView;
@@ -55,7 +56,7 @@ class PartialViewTest {
 
     private static NodeSettings settings() {
         MembershipSettings lan =
-                MembershipSettings.of(MembershipSettings.Profile.LAN).withPartialView();
+                MembershipSettings.of(Profile.LAN).withPartialView();
         return NodeNet.settings("c", "n", 1, address(1), null, 1, lan);
     }
 

@@ -2,7 +2,7 @@ package dev.grapevine.stack;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.aggregate.AggregateMessage;
-import dev.grapevine.coordinates.CoordinateMessage;
+import dev.grapevine.coordinates.engine.CoordinateMessage;
 import dev.grapevine.query.QueryMessage;
 import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.transport.engine.TransportMessages;

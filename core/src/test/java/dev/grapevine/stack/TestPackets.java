@@ -1,6 +1,7 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.Message;
 import dev.grapevine.transport.engine.StreamSession;
 import dev.grapevine.transport.engine.TypedMessage;
@@ -18,7 +19,7 @@ final class TestPackets {
 
     /** Returns what an encrypted packet for this member is bound to, as docs/how-to/security.md defines it. */
     static long identity(Member member) {
-        return (long) member.nameTag() << 32 | Hash.mix(member.generation()) >>> 32;
+        return (long) MemberHashes.nameTag(member) << 32 | Hash.mix(member.generation()) >>> 32;
     }
 
     /** Returns the first frame of a plaintext client. */

@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.Profile;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
@@ -20,7 +21,7 @@ class WriteTimeTest {
      */
     @Test
     void aWriteIsStampedWithItsOwnTime() {
-        MembershipSettings lan = MembershipSettings.of(MembershipSettings.Profile.LAN);
+        MembershipSettings lan = MembershipSettings.of(Profile.LAN);
         NodeMachine node = new NodeMachine(NodeNet.settings("c", "n", 1000, address(1), null, 1, lan), random(1));
         StateKey key = StateKey.shared(Namespaces.lwwMap("config"), "mode");
         node.handle(new Input.WallClock(1_700_000_000_000L), 5_000_000, new Effects());

@@ -9,9 +9,9 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.ProbeType;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Membership.Input;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class DegradedNodeTest {
     private static final long SECOND = 1_000_000_000L;
-    private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
+    private static final MembershipSettings LAN = MembershipSettings.of(Profile.LAN);
 
     private final Membership node = new Membership(member(0), LAN, random(1));
     private long now;

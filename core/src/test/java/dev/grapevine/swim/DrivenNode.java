@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Membership.Input;
@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 
 /** Drives the membership protocol of n0 in virtual time and records its effects. Its peers ack unless silenced. */
 final class DrivenNode {
-    static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
+    static final MembershipSettings LAN = MembershipSettings.of(Profile.LAN);
     static final long INTERVAL = LAN.probeIntervalNanos();
 
     final Membership membership;

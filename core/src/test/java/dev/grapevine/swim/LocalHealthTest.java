@@ -2,8 +2,7 @@ package dev.grapevine.swim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

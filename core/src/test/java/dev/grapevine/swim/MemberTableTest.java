@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -54,7 +55,7 @@ class MemberTableTest {
         assertThat(table.states(Status.SUSPECT)).hasSize(count(model, Status.SUSPECT));
         assertThat(table.failed()).isEqualTo(count(model, Status.FAILED));
         int digest = 0;
-        for (Member member : model.values()) if (member.status() != Status.LEFT) digest ^= member.versionHash();
+        for (Member member : model.values()) if (member.status() != Status.LEFT) digest ^= MemberHashes.versionHash(member);
         assertThat(table.digest()).isEqualTo(digest);
         Set<Member> rows = new HashSet<>();
         for (int i = 0; i < table.size(); i++) {

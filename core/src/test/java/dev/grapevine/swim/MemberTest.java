@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
@@ -29,7 +30,7 @@ class MemberTest {
     }
 
     private static Member merge(Member a, Member b) {
-        return a.isOlderThan(b.generation(), b.incarnation(), b.status()) ? b : a;
+        return MemberOrder.isOlderThan(a, b.generation(), b.incarnation(), b.status()) ? b : a;
     }
 
     @Test
@@ -47,15 +48,15 @@ class MemberTest {
     void recordsOfOneGenerationFollowSwimPrecedence() {
         // SWIM §4.2: alive {i} beats suspect {j < i}; suspect {i} beats alive {j <= i}; confirm beats both at its
         // incarnation.
-        assertThat(member(1, 1, 1, Status.SUSPECT).isOlderThan(1, 2, Status.ALIVE))
+        assertThat(MemberOrder.isOlderThan(member(1, 1, 1, Status.SUSPECT), 1, 2, Status.ALIVE))
                 .isTrue();
-        assertThat(member(1, 1, 1, Status.SUSPECT).isOlderThan(1, 1, Status.ALIVE))
+        assertThat(MemberOrder.isOlderThan(member(1, 1, 1, Status.SUSPECT), 1, 1, Status.ALIVE))
                 .isFalse();
-        assertThat(member(1, 1, 1, Status.ALIVE).isOlderThan(1, 1, Status.SUSPECT))
+        assertThat(MemberOrder.isOlderThan(member(1, 1, 1, Status.ALIVE), 1, 1, Status.SUSPECT))
                 .isTrue();
-        assertThat(member(1, 1, 1, Status.SUSPECT).isOlderThan(1, 1, Status.FAILED))
+        assertThat(MemberOrder.isOlderThan(member(1, 1, 1, Status.SUSPECT), 1, 1, Status.FAILED))
                 .isTrue();
-        assertThat(member(1, 9, 9, Status.LEFT).isOlderThan(10, 0, Status.ALIVE))
+        assertThat(MemberOrder.isOlderThan(member(1, 9, 9, Status.LEFT), 10, 0, Status.ALIVE))
                 .isTrue();
     }
 
@@ -88,10 +89,10 @@ class MemberTest {
         int[] buckets = new int[256];
         for (int i = 0; i < 100_000; i++) {
             Member member = member(i);
-            tags.add(TableDigest.nameTag(Member.hash(member.name())));
-            versions.add(member.versionHash());
-            identities.add(member.identityTag());
-            buckets[TableDigest.bucket(Member.hash(member.name()), 8)]++;
+            tags.add(TableDigest.nameTag(MemberHashes.hash(member.name())));
+            versions.add(MemberHashes.versionHash(member));
+            identities.add(MemberHashes.identityTag(member));
+            buckets[TableDigest.bucket(MemberHashes.hash(member.name()), 8)]++;
         }
         // The birthday bound gives 10^10/2/2^32 = 1.16 expected collisions of 32 bits; more than 8 have probability
         // 1e-6.

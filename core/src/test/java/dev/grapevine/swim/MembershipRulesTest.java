@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @Tag("mutation")
 class MembershipRulesTest {
     private static final long SECOND = 1_000_000_000L;
-    private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
+    private static final MembershipSettings LAN = MembershipSettings.of(Profile.LAN);
 
     @Test
     void anAddressBelongsToTheAliveMemberRatherThanToALaterSuspect() {

@@ -12,12 +12,13 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Observation;
 import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.ProbeType;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Membership.Input;
 import dev.grapevine.swim.Message.Update;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.Test;
 class MembershipTest {
     private static final long MS = 1_000_000;
     private static final long SECOND = 1_000 * MS;
-    private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
+    private static final MembershipSettings LAN = MembershipSettings.of(Profile.LAN);
 
     private final Membership node = new Membership(member(0), LAN, random(1));
     private final List<Effect> effects = new ArrayList<>();
@@ -131,7 +132,7 @@ class MembershipTest {
     void aPingIsAckedWithItsSequenceAndOurDigest() {
         addMembers(1);
         int digest = node.digest();
-        assertThat(receive(1, new Message.Ping(77, member(0).identityTag(), digest)))
+        assertThat(receive(1, new Message.Ping(77, MemberHashes.identityTag(member(0)), digest)))
                 .containsExactly(send(1, new Message.Ack(77, 0)));
         assertThat(receive(1, new Message.Ping(78, 0, 0))).containsExactly(send(1, new Message.Ack(78, digest)));
     }
@@ -197,7 +198,7 @@ class MembershipTest {
         assertThat(messages(all, Message.PingRequest.class))
                 .hasSize(3)
                 .allMatch(request -> request.address().equals(address(1))
-                        && request.target() == member(1).identityTag());
+                        && request.target() == MemberHashes.identityTag(member(1)));
         assertThat(all.stream().filter(Effect.SendByStream.class::isInstance)).hasSize(1);
         assertThat(messages(all, Message.ConfirmRequest.class))
                 .hasSize(4)
@@ -955,9 +956,9 @@ class MembershipTest {
         assertThat(summaries.size() + (rows.isEmpty() ? 0 : 1)).as("one bucket").isOne();
         if (!summaries.isEmpty())
             assertThat(summaries.getFirst().nameTags())
-                    .contains(TableDigest.nameTag(Member.hash("n50")))
+                    .contains(TableDigest.nameTag(MemberHashes.hash("n50")))
                     .hasSizeLessThan(20);
-        int[] requested = {TableDigest.nameTag(Member.hash("n50"))};
+        int[] requested = {TableDigest.nameTag(MemberHashes.hash("n50"))};
         assertThat(receive(1, new Message.SyncPull(requested)))
                 .containsExactly(send(1, new Message.MemberRecord(member(50))));
     }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Membership.Input;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  */
 class PartitionHealTest {
     private static final long MS = 1_000_000;
-    private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
+    private static final MembershipSettings LAN = MembershipSettings.of(Profile.LAN);
 
     private final Membership node = new Membership(member(0), LAN, random(1));
     private long now = MS;

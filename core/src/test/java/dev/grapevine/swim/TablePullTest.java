@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.MemberHashes;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -17,7 +18,7 @@ class TablePullTest {
     private static final int MAX_RESPONSE_BYTES = 11_200; // eight packets
 
     private static int[] nameTags(IntStream ids) {
-        return ids.map(id -> TableDigest.nameTag(Member.hash(member(id).name())))
+        return ids.map(id -> TableDigest.nameTag(MemberHashes.hash(member(id).name())))
                 .toArray();
     }
 

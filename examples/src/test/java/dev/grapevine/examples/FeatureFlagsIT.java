@@ -3,7 +3,7 @@ package dev.grapevine.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package dev.grapevine.runtime;
 
-import dev.grapevine.core.DeadlineHeap;
+import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;

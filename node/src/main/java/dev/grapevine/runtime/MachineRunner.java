@@ -2,7 +2,7 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
-import dev.grapevine.core.DeadlineHeap;
+import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;

@@ -2,7 +2,7 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
-import dev.grapevine.core.DeadlineHeap;
+import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.core.Input;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -1,5 +1,6 @@
 package dev.grapevine.sim;
 
+import dev.grapevine.sim.internal.Rng;
 import java.util.random.RandomGenerator;
 
 /** A model of the one-way latency between two hosts, excluding jitter, reordering and queueing. */

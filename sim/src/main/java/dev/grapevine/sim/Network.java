@@ -1,6 +1,7 @@
 package dev.grapevine.sim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.sim.internal.Rng;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -3,6 +3,7 @@ package dev.grapevine.sim;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Input;
+import dev.grapevine.sim.internal.Rng;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,10 +7,10 @@ import static dev.grapevine.transport.engine.Delivery.RELIABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.sim.Partition.Scope;
-import dev.grapevine.transport.CheckPath;
+import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.transport.engine.Delivery;
 import java.time.Duration;
 import java.util.BitSet;

@@ -4,7 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Link;

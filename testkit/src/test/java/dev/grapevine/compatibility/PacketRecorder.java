@@ -7,6 +7,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.stack.NodeMachine;
@@ -128,8 +129,8 @@ final class PacketRecorder implements Observer {
         List<Long> values = new ArrayList<>(List.of(0L));
         for (Member member : node.membership().members()) {
             if (!member.address().equals(to)) continue;
-            values.add((long) member.nameTag());
-            values.add((long) member.nameTag() << 32 | Hash.mix(member.generation()) >>> 32);
+            values.add((long) MemberHashes.nameTag(member));
+            values.add((long) MemberHashes.nameTag(member) << 32 | Hash.mix(member.generation()) >>> 32);
         }
         return values;
     }

@@ -1,6 +1,6 @@
 package dev.grapevine.compatibility;
 
-import dev.grapevine.core.Version;
+import dev.grapevine.internal.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;

@@ -2,7 +2,7 @@ package dev.grapevine.testkit;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Latency;

@@ -5,7 +5,7 @@ import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;

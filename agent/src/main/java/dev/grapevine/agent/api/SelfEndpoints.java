@@ -6,7 +6,7 @@ import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.core.Version;
+import dev.grapevine.internal.Version;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.util.List;

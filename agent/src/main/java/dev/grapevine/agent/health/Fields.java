@@ -2,7 +2,7 @@ package dev.grapevine.agent.health;
 
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.http.HttpException;
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;

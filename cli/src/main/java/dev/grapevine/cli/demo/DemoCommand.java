@@ -8,7 +8,7 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.epidemic.ContactOrder;

@@ -9,7 +9,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.stack.Diagnosis;
-import dev.grapevine.transport.CheckPath;
+import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.engine.Source;
 import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.transport.engine.TransportHost;

@@ -4,7 +4,7 @@ import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
 import dev.grapevine.stack.Diagnosis;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -8,7 +8,7 @@ import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
 import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;

@@ -1,7 +1,7 @@
 package dev.grapevine.cli.doctor;
 
 import dev.grapevine.cli.output.KeyOptions;
-import dev.grapevine.core.Version;
+import dev.grapevine.internal.Version;
 import dev.grapevine.stack.Diagnosis;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.wire.MalformedPacketException.Reason;

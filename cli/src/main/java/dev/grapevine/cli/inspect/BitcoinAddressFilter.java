@@ -1,6 +1,6 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.bitcoin.wire.PeerAddress;
+import dev.grapevine.bitcoin.PeerAddress;
 import dev.grapevine.core.Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -4,7 +4,7 @@ import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.bitcoin.BitcoinPeer;
 import dev.grapevine.bitcoin.NetworkReport;
 import dev.grapevine.bitcoin.Propagation;
-import dev.grapevine.bitcoin.wire.Hash;
+import dev.grapevine.bitcoin.Hash;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinPeer;
-import dev.grapevine.bitcoin.wire.PeerAddress;
+import dev.grapevine.bitcoin.PeerAddress;
 import dev.grapevine.core.Address;
 import java.time.Duration;
 import java.time.Instant;

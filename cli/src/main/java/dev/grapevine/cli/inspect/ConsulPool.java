@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Network;
+import dev.grapevine.bitcoin.Hash;
+import dev.grapevine.bitcoin.Network;
 import dev.grapevine.cli.inspect.BitcoinNodes.Discovery;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;

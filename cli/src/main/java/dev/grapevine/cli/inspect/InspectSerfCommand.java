@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.serf.memberlist.WireSettings;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

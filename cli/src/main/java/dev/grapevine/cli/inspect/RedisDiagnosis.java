@@ -3,7 +3,7 @@ package dev.grapevine.cli.inspect;
 import static dev.grapevine.cli.inspect.RedisNodeLine.ranges;
 import static dev.grapevine.cli.inspect.RedisTopology.names;
 
-import dev.grapevine.redis.Slots;
+import dev.grapevine.redis.engine.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashSet;

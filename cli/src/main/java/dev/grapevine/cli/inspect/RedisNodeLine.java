@@ -1,6 +1,6 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.redis.Slots;
+import dev.grapevine.redis.engine.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;

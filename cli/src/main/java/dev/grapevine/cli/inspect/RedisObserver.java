@@ -3,7 +3,7 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent;
-import dev.grapevine.redis.RedisSettings;
+import dev.grapevine.redis.engine.RedisSettings;
 import dev.grapevine.redis.node.RedisNode;
 import dev.grapevine.redis.node.RedisNodeBuilder;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.StreamDecoder.Outcome;
 import dev.grapevine.serf.memberlist.WireSettings;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.node.KeyringFile;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -1,7 +1,7 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.serf.WireCoordinate;
+import dev.grapevine.serf.wire.WireCoordinate;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.msgpack.Encoding;

@@ -1,11 +1,11 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.serf.PushPullState;
-import dev.grapevine.serf.SerfMessage;
-import dev.grapevine.serf.TagCodec;
+import dev.grapevine.serf.wire.PushPullState;
+import dev.grapevine.serf.wire.SerfMessage;
+import dev.grapevine.serf.wire.TagCodec;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package dev.grapevine.cli.output;
 
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import java.io.IOException;
 import java.io.PrintWriter;

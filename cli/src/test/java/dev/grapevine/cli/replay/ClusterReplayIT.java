@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.RecordingException;

@@ -7,7 +7,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
-import dev.grapevine.core.Recordable;
+import dev.grapevine.internal.Recordable;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeSettings;

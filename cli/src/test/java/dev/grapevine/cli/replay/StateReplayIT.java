@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.runtime.DatagramFilter;
 import dev.grapevine.runtime.EventLoop;

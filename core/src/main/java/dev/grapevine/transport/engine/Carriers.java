@@ -2,7 +2,6 @@ package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.transport.engine.TransportMessage.Forward;
 import dev.grapevine.transport.engine.TransportMessage.PathProbe;
 import dev.grapevine.transport.engine.TransportMessage.Sender;

@@ -1,7 +1,7 @@
 package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.transport.engine.TransportMessage.Segment;
 import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
 import dev.grapevine.wire.Encodable;

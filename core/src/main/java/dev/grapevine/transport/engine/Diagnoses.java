@@ -1,9 +1,9 @@
 package dev.grapevine.transport.engine;
 
-import static dev.grapevine.transport.TransportSettings.MIN_PACKET_BYTES;
+import static dev.grapevine.transport.engine.TransportSettings.MIN_PACKET_BYTES;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;

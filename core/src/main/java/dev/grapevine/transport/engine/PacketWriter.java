@@ -1,7 +1,6 @@
 package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.transport.engine.TransportMessage.PathProbe;
 import dev.grapevine.transport.engine.TransportMessage.Sender;
 import dev.grapevine.wire.Encodable;

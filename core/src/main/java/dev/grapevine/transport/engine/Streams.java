@@ -3,7 +3,8 @@ package dev.grapevine.transport.engine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
@@ -143,7 +144,7 @@ final class Streams {
         stream.session =
                 new StreamSession(envelope, envelope.secret().derive(Purpose.HELLO, stream.id, context.nowNanos, 0));
         int receiverTag = stream.session.onClientHello(hello);
-        if (receiverTag != 0 && receiverTag != context.self.nameTag())
+        if (receiverTag != 0 && receiverTag != MemberHashes.nameTag(context.self))
             return false; // for a process that had this address
         write(stream, stream.session.serverHello());
         return true;

@@ -3,9 +3,9 @@ package dev.grapevine.transport.engine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effects;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.transport.engine.TransportMessage.Forward;
 import dev.grapevine.transport.engine.TransportMessage.PathProbe;
 import dev.grapevine.transport.engine.TransportMessage.Sender;
@@ -157,7 +157,7 @@ final class TransportContext {
     /** Returns {@code timeoutNanos << doublings} with up to 25 % of jitter, so that nodes do not retry together. */
     long backoffNanos(int doublings) {
         long nanos = timeoutNanos << doublings;
-        return nanos + Math.floorMod(Hash.join(Member.hash(self.name()), ++draws), nanos / 4);
+        return nanos + Math.floorMod(Hash.join(MemberHashes.hash(self.name()), ++draws), nanos / 4);
     }
 
     void count(TypedMessage typed) {

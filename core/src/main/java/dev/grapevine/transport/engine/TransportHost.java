@@ -37,7 +37,7 @@ public interface TransportHost {
         return null;
     }
 
-    /** Returns the {@link Member#nameTag} of the only process that may receive what goes to this address; 0 for any. */
+    /** Returns the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the only process that may receive what goes to this address; 0 for any. */
     default int receiverTag(Address address) {
         return 0;
     }

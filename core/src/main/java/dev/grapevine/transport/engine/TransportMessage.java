@@ -1,7 +1,6 @@
 package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package dev.grapevine.transport.engine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Binding;
 import dev.grapevine.wire.Handshake;
@@ -110,7 +111,7 @@ final class UdpSessions {
         sender = null;
         if (context.self == self) return;
         self = context.self;
-        nameTag = context.self.nameTag();
+        nameTag = MemberHashes.nameTag(context.self);
         long identity = identity(nameTag, context.self.generation());
         if (identities.contains(identity)) return;
         identities.add(identity);
@@ -137,7 +138,7 @@ final class UdpSessions {
         if (peer == null || peer.generation < member.generation())
             peers.put(
                     member.address(),
-                    new Peer(identity(member.nameTag(), member.generation()), member.generation(), List.of()));
+                    new Peer(identity(MemberHashes.nameTag(member), member.generation()), member.generation(), List.of()));
     }
 
     /**

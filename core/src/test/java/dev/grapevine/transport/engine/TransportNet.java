@@ -6,9 +6,9 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.Members;
 import dev.grapevine.transport.EncryptionMode;
-import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.EncryptionKeys;
 import java.nio.ByteBuffer;
@@ -106,7 +106,7 @@ final class TransportNet {
         private Node(Member self, @Nullable EncryptionKeys keys, EncryptionMode mode) {
             this.self = self;
             TransportSettings settings = TransportSettings.DEFAULT.withEncryption(mode);
-            var config = new Transport.Config("test", keys, self.identityTag(), settings, TIMEOUT, 0, 60 * SECOND);
+            var config = new Transport.Config("test", keys, MemberHashes.identityTag(self), settings, TIMEOUT, 0, 60 * SECOND);
             transport = new Transport(config, self, this);
         }
 

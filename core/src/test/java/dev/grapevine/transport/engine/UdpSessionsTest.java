@@ -6,8 +6,8 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.Members;
-import dev.grapevine.transport.TransportSettings;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.EncryptionKeys;
 import java.nio.ByteBuffer;
@@ -33,7 +33,7 @@ class UdpSessionsTest {
         Endpoint(Member self) {
             EncryptionKeys keys = EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]);
             var config = new Transport.Config(
-                    "test", keys, self.identityTag(), TransportSettings.DEFAULT, SECOND, 1 << 20, 60 * SECOND);
+                    "test", keys, MemberHashes.identityTag(self), TransportSettings.DEFAULT, SECOND, 1 << 20, 60 * SECOND);
             context = new TransportContext(config, self, this);
             context.nowNanos = 100 * SECOND;
             sessions = new UdpSessions(context, context.envelope, config.sessionIdleNanos());
@@ -91,7 +91,7 @@ class UdpSessionsTest {
 
     @Test
     void anotherProcessAtAMembersAddressGetsNothing() {
-        a.expectedTag = Member.nameTag("someone else");
+        a.expectedTag = MemberHashes.nameTag("someone else");
         a.send(b, 10);
         exchange(a, b);
         assertThat(b.receivedSizes).isEmpty();

@@ -1,7 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.core.GossipMode;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
 import java.nio.file.Path;

@@ -1,7 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Network;
-import dev.grapevine.bitcoin.wire.PeerAddress;
 import dev.grapevine.core.Address;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,6 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Message.Signal;
-import dev.grapevine.bitcoin.wire.PeerAddress;
+import dev.grapevine.bitcoin.Message.Signal;
 import dev.grapevine.core.Address;
 import java.util.ArrayList;
 import java.util.List;

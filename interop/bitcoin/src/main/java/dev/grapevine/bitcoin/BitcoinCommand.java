@@ -1,12 +1,9 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 
-/** A command for a {@link BitcoinMachine}. The result is {@link Boolean#TRUE} unless stated otherwise. */
+/** A command for a Bitcoin node. The result is {@link Boolean#TRUE} unless stated otherwise. */
 public sealed interface BitcoinCommand extends Command {
     /** Connects to a peer and keeps reconnecting. */
     record Connect(Address address) implements BitcoinCommand {}

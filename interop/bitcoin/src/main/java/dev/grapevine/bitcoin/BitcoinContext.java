@@ -1,11 +1,8 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Envelope;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.ShortIds;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
-import dev.grapevine.core.Timers;
+import dev.grapevine.internal.Timers;
 import java.nio.ByteBuffer;
 import java.util.random.RandomGenerator;
 

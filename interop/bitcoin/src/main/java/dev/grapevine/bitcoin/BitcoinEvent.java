@@ -1,14 +1,11 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.PeerAddress;
-import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An event that a {@link BitcoinMachine} publishes to the application. */
+/** An event that a Bitcoin node publishes to the application. */
 public sealed interface BitcoinEvent extends Event {
     /** A peer has completed the handshake. */
     record PeerConnected(BitcoinPeer peer) implements BitcoinEvent {}

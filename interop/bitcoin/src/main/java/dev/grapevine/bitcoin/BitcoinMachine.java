@@ -1,10 +1,6 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.MalformedMessageException;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Message.Signal;
+import dev.grapevine.bitcoin.Message.Signal;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -19,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * A Bitcoin relay node. It validates message formats, proof of work, merkle roots and witness commitments; a {@link
  * Validator} may check scripts. It has no wallet and does not enforce the full consensus rules.
  */
-public final class BitcoinMachine implements Machine {
+final class BitcoinMachine implements Machine {
     private static final long DAILY_NANOS = 24 * 60 * 60 * BitcoinContext.SECOND;
     private static final long MAINTENANCE_NANOS = 60 * BitcoinContext.SECOND;
 
@@ -166,7 +162,7 @@ public final class BitcoinMachine implements Machine {
                     context.transactions.onDelivered(peer, transaction);
             }
             case Message.FeeFilter(long satoshi) -> {
-                if (satoshi >= 0 && satoshi <= dev.grapevine.bitcoin.wire.Transaction.MAX_MONEY)
+                if (satoshi >= 0 && satoshi <= dev.grapevine.bitcoin.Transaction.MAX_MONEY)
                     peer.feeFilter = satoshi;
             }
             case Message.SendCompact(boolean highBandwidth, long version) -> peer.supportsCompact |= version == 2;

@@ -1,9 +1,9 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Machine;
 import java.util.List;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The settings and limits of a node. Setters modify and return this object. */
@@ -100,6 +100,11 @@ public final class BitcoinSettings {
     public BitcoinSettings lookFor(Hash txid) {
         this.wantedTransaction = txid;
         return listenOnly();
+    }
+
+    /** Returns a node with these settings as a state machine, for a driver such as the simulator. */
+    public Machine newMachine(RandomGenerator random) {
+        return new BitcoinMachine(this, random);
     }
 
     boolean relaysTransactions() {

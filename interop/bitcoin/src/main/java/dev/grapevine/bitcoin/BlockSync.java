@@ -2,12 +2,6 @@ package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.Chain.Entry;
 import dev.grapevine.bitcoin.Propagation.Form;
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Network;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.Network;
 import java.math.BigInteger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

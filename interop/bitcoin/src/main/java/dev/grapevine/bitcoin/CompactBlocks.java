@@ -2,10 +2,6 @@ package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.Chain.Entry;
 import dev.grapevine.bitcoin.Propagation.Form;
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.ShortIds;
-import dev.grapevine.bitcoin.wire.Transaction;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,6 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.Chain.Entry;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.Network;
 import java.math.BigInteger;
 
 /** Difficulty retargeting: every 2016 blocks, the target is scaled by the time that the last period took. */

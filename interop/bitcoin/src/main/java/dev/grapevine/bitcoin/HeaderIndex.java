@@ -1,8 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.Network;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

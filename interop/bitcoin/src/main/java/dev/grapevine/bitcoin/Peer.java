@@ -1,11 +1,6 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.Chain.Entry;
-import dev.grapevine.bitcoin.wire.Envelope;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.PeerAddress;
 import dev.grapevine.core.Address;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,7 +1,6 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.Peer.Origin;
-import dev.grapevine.bitcoin.wire.Message;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import java.util.ArrayList;

@@ -1,11 +1,6 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.HeaderIndex.Entry;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import java.util.ArrayList;
 import java.util.Comparator;

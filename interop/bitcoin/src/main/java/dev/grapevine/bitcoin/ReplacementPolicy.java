@@ -1,6 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Transaction;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

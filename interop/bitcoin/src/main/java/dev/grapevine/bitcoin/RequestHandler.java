@@ -1,12 +1,6 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.Chain.Entry;
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Transaction;
 import java.util.ArrayList;
 import java.util.List;
 

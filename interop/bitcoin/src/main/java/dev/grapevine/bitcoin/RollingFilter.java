@@ -1,8 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.ShortIds;
-
 /**
  * A rolling set of recent hashes, stored as 64-bit fingerprints in two generations; the older is dropped when the newer
  * is full. Fingerprints are keyed, so a peer cannot craft a false positive. Uses at most 16 bytes per hash.

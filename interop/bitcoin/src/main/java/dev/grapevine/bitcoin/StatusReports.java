@@ -1,7 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Message;
-
 /** Builds the status snapshots returned to the application. */
 final class StatusReports {
     private StatusReports() {}

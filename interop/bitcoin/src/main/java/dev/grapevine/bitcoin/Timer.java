@@ -1,7 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Hash;
-
 /** The timers of a node. */
 sealed interface Timer {
     /** Opens missing connections. */

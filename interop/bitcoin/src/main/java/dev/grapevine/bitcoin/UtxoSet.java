@@ -1,9 +1,7 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Transaction;
-import dev.grapevine.bitcoin.wire.Transaction.Outpoint;
-import dev.grapevine.bitcoin.wire.Transaction.Output;
+import dev.grapevine.bitcoin.Transaction.Outpoint;
+import dev.grapevine.bitcoin.Transaction.Output;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Transaction;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,4 +1,4 @@
-/** Bitcoin's peer-to-peer relay protocol as a deterministic state machine. */
+/** Bitcoin's transactions and blocks, and the events, commands and settings of a relay node. */
 @NullMarked
 package dev.grapevine.bitcoin;
 

@@ -2,14 +2,6 @@ package dev.grapevine.bitcoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Fixtures;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Network;
-import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.sim.CommandResult;
@@ -299,7 +291,7 @@ class BitcoinMachineTest {
         ScriptedPeer scriptedPeer = scriptedPeer(0);
         Block block = Fixtures.block(blocks.getLast().header(), 102, 0, List.of(known, unknown));
         Message.CompactBlock bare = new Message.CompactBlock(block.header(), 5, List.of(), List.of());
-        dev.grapevine.bitcoin.wire.ShortIds shortIds = dev.grapevine.bitcoin.wire.ShortIds.of(bare);
+        dev.grapevine.bitcoin.ShortIds shortIds = dev.grapevine.bitcoin.ShortIds.of(bare);
         send(
                 scriptedPeer,
                 new Message.CompactBlock(
@@ -671,7 +663,7 @@ class BitcoinMachineTest {
         BitcoinContext context = new BitcoinContext(
                 BitcoinSettings.of(Network.REGTEST, address(0)).connections(3, 10), new java.util.Random(1));
         context.setClock(1_000_000_000_000L);
-        context.addressManager.add(dev.grapevine.bitcoin.wire.PeerAddress.of(1_000_000_000, 9, address(5)), address(1));
+        context.addressManager.add(dev.grapevine.bitcoin.PeerAddress.of(1_000_000_000, 9, address(5)), address(1));
         context.peers.dial();
         context.peers.onClosed(1, "connection refused");
         assertThat(context.timers.deadlineNanos(new Timer.Dial())).isGreaterThanOrEqualTo(BitcoinContext.SECOND / 2);

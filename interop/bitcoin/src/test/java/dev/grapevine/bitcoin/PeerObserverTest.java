@@ -5,14 +5,6 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.grapevine.bitcoin.NetworkReport.Tip;
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Fixtures;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Network;
-import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.sim.Host;
 import java.util.ArrayList;
 import java.util.List;

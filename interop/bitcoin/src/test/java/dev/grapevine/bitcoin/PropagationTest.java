@@ -2,10 +2,6 @@ package dev.grapevine.bitcoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Fixtures;
-import dev.grapevine.bitcoin.wire.Network;
-import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.sim.Host;

@@ -3,12 +3,6 @@ package dev.grapevine.bitcoin;
 import static dev.grapevine.bitcoin.SimulatedNetwork.announcedTo;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Fixtures;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Network;
-import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.sim.Host;
 import java.time.Duration;
 import java.util.List;

@@ -1,10 +1,6 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Envelope;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Message.Signal;
-import dev.grapevine.bitcoin.wire.Network;
-import dev.grapevine.bitcoin.wire.PeerAddress;
+import dev.grapevine.bitcoin.Message.Signal;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;

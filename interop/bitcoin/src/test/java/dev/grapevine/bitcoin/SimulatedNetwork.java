@@ -1,10 +1,5 @@
 package dev.grapevine.bitcoin;
 
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.InventoryVector;
-import dev.grapevine.bitcoin.wire.Message;
-import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.core.Address;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;

@@ -34,7 +34,7 @@ public sealed interface CassandraEvent extends Event {
     /**
      * An application state of the node changed.
      *
-     * @param name the name of the {@link dev.grapevine.cassandra.wire.ApplicationState}
+     * @param name the name of the {@link dev.grapevine.cassandra.ApplicationState}
      * @param before the previous value; empty if there was none
      */
     record Changed(Address endpoint, String name, String before, String after, Evidence evidence)

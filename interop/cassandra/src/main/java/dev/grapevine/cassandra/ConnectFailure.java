@@ -1,7 +1,5 @@
 package dev.grapevine.cassandra;
 
-import dev.grapevine.core.CloseReason;
-
 /** The reason why a node does not respond to an observer. */
 public enum ConnectFailure {
     REFUSED("connection refused"),
@@ -27,23 +25,5 @@ public enum ConnectFailure {
     /** Returns a description with likely causes, meant to follow the node's address. */
     public String message() {
         return message;
-    }
-
-    /** Returns whether each attempt causes a warning in the node's log. */
-    boolean isLogged() {
-        return this == HANDSHAKE_FAILED || this == TLS_REQUIRED || this == CLUSTER_MISMATCH;
-    }
-
-    /** Returns whether no connection could be established, so that the node has not noticed the attempt. */
-    boolean isUnnoticed() {
-        return this == REFUSED || this == UNREACHABLE;
-    }
-
-    static ConnectFailure of(CloseReason reason) {
-        return switch (reason) {
-            case REFUSED -> REFUSED;
-            case UNREACHABLE, TIMED_OUT, OVERLOADED -> UNREACHABLE;
-            case LOCAL, REMOTE, RESET -> HANDSHAKE_FAILED;
-        };
     }
 }

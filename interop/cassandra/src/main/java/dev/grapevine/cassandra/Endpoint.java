@@ -1,8 +1,5 @@
 package dev.grapevine.cassandra;
 
-import dev.grapevine.cassandra.wire.ApplicationState;
-import dev.grapevine.cassandra.wire.EndpointState;
-import dev.grapevine.cassandra.wire.VersionedValue;
 import dev.grapevine.core.Address;
 import java.math.BigInteger;
 import java.util.List;
@@ -19,55 +16,21 @@ import java.util.TreeMap;
  * @param phi its suspicion level; the node is down once phi exceeds the threshold
  */
 public record Endpoint(Address address, EndpointState state, Liveness liveness, Evidence evidence, double phi) {
-    private static final Set<String> DEAD_STATES = Set.of("removing", "removed", "LEFT", "hibernate");
     private static final Set<String> RING_STATES = Set.of("NORMAL", "LEAVING", "MOVING", "shutdown");
 
     /** Returns the first field of STATUS, such as {@code NORMAL}, {@code BOOT} or {@code shutdown}. */
     public String status() {
-        return status(state);
-    }
-
-    static String status(EndpointState state) {
-        return state.status().split(",", 2)[0];
-    }
-
-    /** Returns whether the status is one of Cassandra's dead states, which are excluded from gossip. */
-    static boolean isDead(EndpointState state) {
-        return DEAD_STATES.contains(status(state));
-    }
-
-    static boolean isShutdown(EndpointState state) {
-        return status(state).equals("shutdown");
-    }
-
-    /**
-     * Returns the state with the status {@code shutdown} if its heartbeat says so. A node that is told of a shutdown sets
-     * the heartbeat to the highest version ({@code Gossiper.markAsShutdown}). With messaging version 12 it numbers the
-     * new status from its own counter, which may be so low that the status never spreads.
-     */
-    static EndpointState withImpliedShutdown(EndpointState state) {
-        if (state.heartbeat() != Integer.MAX_VALUE || isDead(state)) return state;
-        SortedMap<Integer, VersionedValue> values = new TreeMap<>(state.values());
-        values.put(
-                ApplicationState.STATUS_WITH_PORT.ordinal(),
-                new VersionedValue("shutdown,true", state.statusVersion()));
-        values.computeIfPresent(
-                ApplicationState.RPC_READY.ordinal(), (key, ready) -> new VersionedValue("false", ready.version()));
-        return new EndpointState(state.generation(), state.heartbeat(), values);
-    }
-
-    static boolean hasLeft(EndpointState state) {
-        return isDead(state) && !status(state).equals("hibernate"); // a hibernating node is yet to join
+        return state.statusName();
     }
 
     /** Returns whether the node has left the cluster permanently or is being removed. */
     public boolean hasLeft() {
-        return hasLeft(state);
+        return state.hasLeft();
     }
 
     /** Returns whether the node announced that it stops, as on SIGTERM, {@code nodetool drain} or {@code disablegossip}. */
     public boolean isShutDown() {
-        return isShutdown(state);
+        return state.isShutDown();
     }
 
     /** Returns whether the node owns token ranges, even if it is down. */
@@ -120,6 +83,6 @@ public record Endpoint(Address address, EndpointState state, Liveness liveness, 
 
     /** Returns the node's tokens in the order it published them. */
     public List<BigInteger> tokens() {
-        return Partitioner.tokens(state.value(ApplicationState.TOKENS));
+        return state.tokens();
     }
 }

@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import java.util.List;
 
 /**
- * The settings of an {@link ObserverMachine}.
+ * The settings of an observer.
  *
  * @param cluster the cluster's {@code cluster_name}
  * @param partitioner the fully qualified class name of its partitioner
@@ -20,6 +20,9 @@ public record ObserverSettings(
         List<Address> contacts,
         double phiThreshold,
         boolean visible) {
+    /** The default of Cassandra's {@code phi_convict_threshold}. */
+    public static final double DEFAULT_PHI_THRESHOLD = 8;
+
     public ObserverSettings {
         contacts = List.copyOf(contacts);
         if (contacts.isEmpty()) throw new IllegalArgumentException("contacts must not be empty");
@@ -34,7 +37,7 @@ public record ObserverSettings(
     /** Returns the settings of a passive observer for a cluster with the default partitioner. */
     public static ObserverSettings of(String cluster, Address address, List<Address> contacts) {
         return new ObserverSettings(
-                cluster, Partitioner.MURMUR3.className(), address, contacts, PhiAccrual.THRESHOLD, false);
+                cluster, Partitioner.MURMUR3.className(), address, contacts, DEFAULT_PHI_THRESHOLD, false);
     }
 
     public ObserverSettings partitioner(String className) {

@@ -45,20 +45,6 @@ public enum Partitioner {
     /** Returns the token of a partition key. */
     public abstract BigInteger token(byte[] key);
 
-    /** Parses the TOKENS state: each token is preceded by its four-byte length, with one char per byte. */
-    static List<BigInteger> tokens(String value) {
-        ByteBuffer in = ByteBuffer.wrap(value.getBytes(StandardCharsets.ISO_8859_1));
-        List<BigInteger> tokens = new ArrayList<>();
-        while (in.remaining() >= 4) {
-            int size = in.getInt();
-            if (size < 1 || size > in.remaining()) break;
-            byte[] token = new byte[size];
-            in.get(token);
-            tokens.add(new BigInteger(token));
-        }
-        return tokens;
-    }
-
     /**
      * Returns the first half of MurmurHash3 (x64, 128 bits), including Cassandra's sign-extension bug in the tail
      * bytes.

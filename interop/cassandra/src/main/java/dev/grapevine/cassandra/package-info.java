@@ -1,4 +1,4 @@
-/** Cassandra's gossip protocol as a deterministic state machine, with its failure detector and token ring. */
+/** What an observer sees of a Cassandra cluster: its endpoints, events and token ring. */
 @NullMarked
 package dev.grapevine.cassandra;
 

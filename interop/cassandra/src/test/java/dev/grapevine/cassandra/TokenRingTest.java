@@ -2,10 +2,7 @@ package dev.grapevine.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.cassandra.wire.ApplicationState;
-import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Vectors;
-import dev.grapevine.cassandra.wire.VersionedValue;
 import dev.grapevine.core.Address;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;

@@ -1,12 +1,11 @@
 package dev.grapevine.redis;
 
-import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 
-/** An event that a {@link RedisMachine} publishes to the application. */
+/** An event of a Redis cluster. */
 public sealed interface RedisEvent extends Event {
     /** The types of cluster events. */
     enum Kind {
@@ -66,9 +65,4 @@ public sealed interface RedisEvent extends Event {
     /** A client published a message on some node. */
     record Published(String from, boolean isSharded, ByteBuffer channel, ByteBuffer message) implements RedisEvent {}
 
-    /** An observer that has a cluster was told to meet a node. It does so only if that belongs to the same cluster. */
-    record SeedChecked(Address bus, boolean isSameCluster) implements RedisEvent {}
-
-    /** The node table changed. Persist it and pass it to the {@link RedisMachine} after a restart. */
-    record ConfigChanged(String nodesConf) implements RedisEvent {}
-}
+    }

@@ -7,7 +7,7 @@ import java.util.Map;
  * One node's view of a cluster node.
  *
  * @param name its client address, such as {@code 10.0.0.5:6379}, or its id if the address is unknown
- * @param flags see {@link Flags}
+ * @param flags as on the cluster bus: 1 master, 2 replica, 4 PFAIL, 8 FAIL, 16 myself, 32 handshake, 64 no address
  * @param master the name of a replica's master; empty for a master
  * @param slots the slots it owns, such as {@code 0-5460 7000}
  * @param offset its replication offset
@@ -28,13 +28,7 @@ public record RedisMember(
         Map<String, String> failureReports) {
     /** Returns {@code alive}, {@code suspect}, {@code failed} or {@code unknown}. Alive requires a connection. */
     public String status() {
-        String status = status(flags);
+        String status = Flags.status(flags);
         return status.equals("alive") && !isConnected ? "unknown" : status;
-    }
-
-    static String status(int flags) {
-        if ((flags & Flags.FAIL) != 0) return "failed";
-        if ((flags & Flags.PFAIL) != 0) return "suspect";
-        return (flags & (Flags.HANDSHAKE | Flags.NOADDR)) != 0 ? "unknown" : "alive";
     }
 }

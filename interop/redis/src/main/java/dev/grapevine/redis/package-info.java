@@ -1,7 +1,4 @@
-/**
- * The Redis Cluster protocol as a deterministic state machine: discovery, failure detection, slot ownership and
- * failover.
- */
+/** The members and events of a Redis or Valkey cluster. */
 @NullMarked
 package dev.grapevine.redis;
 

@@ -1,7 +1,7 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.serf.memberlist.Message;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

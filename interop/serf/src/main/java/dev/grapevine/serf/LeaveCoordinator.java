@@ -1,6 +1,7 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.wire.SerfMessage;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

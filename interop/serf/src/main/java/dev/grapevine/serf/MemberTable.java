@@ -2,9 +2,11 @@ package dev.grapevine.serf;
 
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
-import dev.grapevine.serf.memberlist.NodeAddress;
+import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.memberlist.Versions;
+import dev.grapevine.serf.types.Versions;
+import dev.grapevine.serf.wire.SerfMessage;
+import dev.grapevine.serf.wire.TagCodec;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;

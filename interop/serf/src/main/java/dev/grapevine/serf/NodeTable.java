@@ -1,7 +1,7 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.serf.memberlist.NodeAddress;
+import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
 import java.util.ArrayList;
 import java.util.Collection;

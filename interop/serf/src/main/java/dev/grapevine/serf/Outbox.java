@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.PacketCodec;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import java.nio.ByteBuffer;

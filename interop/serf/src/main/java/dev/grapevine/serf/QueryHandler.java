@@ -1,9 +1,12 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.serf.memberlist.NodeAddress;
+import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
+import dev.grapevine.serf.wire.QueryFilter;
+import dev.grapevine.serf.wire.Re2;
+import dev.grapevine.serf.wire.SerfMessage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

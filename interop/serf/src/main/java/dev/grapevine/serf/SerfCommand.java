@@ -2,7 +2,7 @@ package dev.grapevine.serf;
 
 import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.core.Command;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

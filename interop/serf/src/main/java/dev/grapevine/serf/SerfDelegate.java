@@ -1,13 +1,16 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.coordinates.Vivaldi;
+import dev.grapevine.coordinates.engine.Vivaldi;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
-import dev.grapevine.serf.memberlist.NodeAddress;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
+import dev.grapevine.serf.wire.PushPullState;
+import dev.grapevine.serf.wire.SerfMessage;
+import dev.grapevine.serf.wire.WireCoordinate;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.serf.memberlist.NodeAddress;
-import dev.grapevine.serf.memberlist.Versions;
+import dev.grapevine.serf.types.NodeAddress;
+import dev.grapevine.serf.types.Versions;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;

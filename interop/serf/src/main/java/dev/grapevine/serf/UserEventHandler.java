@@ -1,6 +1,8 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.wire.PushPullState;
+import dev.grapevine.serf.wire.SerfMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.memberlist.Versions;
+import dev.grapevine.serf.types.Versions;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-/** The Serf protocol as a deterministic state machine, with its commands, events and messages. */
+/** The Serf protocol as a deterministic state machine, with its members, commands and events. */
 @NullMarked
 package dev.grapevine.serf;
 

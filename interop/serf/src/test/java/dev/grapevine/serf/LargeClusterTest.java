@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.fail;
 
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
-import dev.grapevine.serf.memberlist.NodeAddress;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Latency;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.grapevine.coordinates.Coordinate;
+import dev.grapevine.coordinates.engine.Vivaldi;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -11,16 +12,19 @@ import dev.grapevine.core.Input;
 import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.Message;
-import dev.grapevine.serf.memberlist.NodeAddress;
+import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.StreamCodec;
-import dev.grapevine.serf.memberlist.Timings;
-import dev.grapevine.serf.memberlist.Versions;
+import dev.grapevine.serf.types.Timings;
+import dev.grapevine.serf.types.Versions;
 import dev.grapevine.serf.memberlist.WireSettings;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
+import dev.grapevine.serf.wire.SerfMessage;
+import dev.grapevine.serf.wire.TagCodec;
+import dev.grapevine.serf.wire.WireCoordinate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -143,8 +147,8 @@ class MessageHandlingTest {
         Message.Ack ack = (Message.Ack) sent.get(0);
         assertThat(ack.seqNo()).isEqualTo(77);
         Coordinate coordinate = Objects.requireNonNull(WireCoordinate.read(ack.payload()));
-        assertThat(coordinate.height()).isCloseTo(Coordinate.origin().height(), within(1e-11));
-        assertThat(coordinate.error()).isEqualTo(Coordinate.origin().error());
+        assertThat(coordinate.height()).isCloseTo(Vivaldi.ORIGIN.height(), within(1e-11));
+        assertThat(coordinate.error()).isEqualTo(Vivaldi.ORIGIN.error());
     }
 
     @Test

@@ -6,7 +6,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
-import dev.grapevine.serf.memberlist.NodeAddress;
+import dev.grapevine.serf.types.NodeAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package dev.grapevine.sim.epidemic;
 
-import dev.grapevine.sim.Quantile;
+import dev.grapevine.sim.internal.Quantile;
 import java.util.List;
 
 /**

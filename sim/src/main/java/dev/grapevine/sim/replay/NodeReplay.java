@@ -5,7 +5,7 @@ import dev.grapevine.recording.EntryDecoder;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
 import dev.grapevine.recording.RecordingException;
-import dev.grapevine.sim.Rng;
+import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 

@@ -1,8 +1,8 @@
 package dev.grapevine.sim.replay;
 
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Status;
-import dev.grapevine.sim.Quantile;
+import dev.grapevine.sim.internal.Quantile;
 import dev.grapevine.stack.NodeSettings;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;

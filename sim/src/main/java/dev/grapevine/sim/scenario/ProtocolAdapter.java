@@ -8,6 +8,7 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.sim.BootContext;
 import dev.grapevine.swim.MemberCommand;
 import java.util.ArrayList;
@@ -77,14 +78,14 @@ final class ProtocolAdapter implements Machine {
     private void count(@Nullable Member member, int delta) {
         if (member == null || !member.isLive()) return;
         live += delta;
-        digest ^= (int) Member.hash(member.name());
+        digest ^= (int) MemberHashes.hash(member.name());
     }
 
     MembershipView view() {
         boolean knowsItself = members.containsKey(name);
         return new MembershipView(
                 knowsItself ? live : live + 1,
-                knowsItself ? digest : digest ^ (int) Member.hash(name),
+                knowsItself ? digest : digest ^ (int) MemberHashes.hash(name),
                 leaving,
                 () -> List.copyOf(members.values()),
                 translator::why);

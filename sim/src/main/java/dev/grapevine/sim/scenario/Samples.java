@@ -1,6 +1,6 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.sim.Quantile;
+import dev.grapevine.sim.internal.Quantile;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -6,15 +6,16 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigResolveOptions;
-import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.membership.OpenRing;
+import dev.grapevine.membership.Profile;
+import dev.grapevine.swim.MembershipSettings;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
 import dev.grapevine.stack.ProtocolSettings;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -126,7 +127,7 @@ public final class Scenario {
         settings = SettingsParser.membership(
                 root.section("settings"),
                 MembershipSettings.of(
-                        MembershipSettings.Profile.valueOf(root.choice("profile", List.of("local", "lan", "wan"), "lan")
+                        Profile.valueOf(root.choice("profile", List.of("local", "lan", "wan"), "lan")
                                 .toUpperCase(Locale.ROOT))));
         rumors = SettingsParser.rumors(root.section("rumors"), settings);
         transport = SettingsParser.transport(root);

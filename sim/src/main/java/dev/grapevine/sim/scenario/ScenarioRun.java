@@ -8,7 +8,6 @@ import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.PacketCapture;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package dev.grapevine.sim.scenario;
 
 import dev.grapevine.core.GossipMode;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.TransportSettings;
+import dev.grapevine.transport.engine.TransportSettings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.List;

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.GossipMode;
-import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.Profile;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.sim.Latency;
-import dev.grapevine.sim.Rng;
+import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.sim.TestRuns;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -163,7 +164,7 @@ class ScenarioTest {
         assertThat(scenario.settings.indirectProbes()).isEqualTo(1);
         assertThat(scenario.settings.selfPreservationThreshold()).isEqualTo(0.5);
         assertThat(scenario.settings.gossipIntervalNanos())
-                .isEqualTo(MembershipSettings.of(MembershipSettings.Profile.LAN).gossipIntervalNanos());
+                .isEqualTo(MembershipSettings.of(Profile.LAN).gossipIntervalNanos());
         assertThat(scenario.rumors.mode()).isEqualTo(GossipMode.PUSH);
         assertThat(scenario.rumors.fanout()).isEqualTo(2);
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinPeer;
-import dev.grapevine.bitcoin.wire.Network;
+import dev.grapevine.bitcoin.Network;
 import dev.grapevine.core.Address;
 import java.time.Duration;
 import java.util.LinkedHashSet;

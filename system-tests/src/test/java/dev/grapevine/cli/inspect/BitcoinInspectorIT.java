@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.node.BitcoinNode;
-import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.Network;
-import dev.grapevine.bitcoin.wire.Transaction;
+import dev.grapevine.bitcoin.Block;
+import dev.grapevine.bitcoin.Header;
+import dev.grapevine.bitcoin.Network;
+import dev.grapevine.bitcoin.Transaction;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package dev.grapevine.cli.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.cassandra.MemberMachine;
-import dev.grapevine.cassandra.MemberSettings;
+import dev.grapevine.cassandra.engine.MemberMachine;
+import dev.grapevine.cassandra.engine.MemberSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Machine;
 import dev.grapevine.runtime.DriverSettings;

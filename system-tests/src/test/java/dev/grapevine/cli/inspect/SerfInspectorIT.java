@@ -9,7 +9,7 @@ import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.WireSettings;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

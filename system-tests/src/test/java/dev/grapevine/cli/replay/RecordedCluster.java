@@ -1,7 +1,7 @@
 package dev.grapevine.cli.replay;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import java.nio.file.Path;
 import java.time.Duration;

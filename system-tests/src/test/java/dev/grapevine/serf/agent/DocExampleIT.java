@@ -45,7 +45,7 @@ class DocExampleIT {
         Path source = folder.resolve(name + ".java");
         Files.writeString(
                 source,
-                "import dev.grapevine.serf.msgpack.Bytes;\nimport dev.grapevine.serf.node.SerfNode;\npublic class "
+                "import dev.grapevine.serf.types.Bytes;\nimport dev.grapevine.serf.node.SerfNode;\npublic class "
                         + name + " {\npublic static void main(String... args) throws Exception {\n" + body + "}\n}\n");
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         StringWriter diagnostics = new StringWriter();
@@ -75,7 +75,7 @@ class DocExampleIT {
         try (SerfNode seed = SerfNode.builder()
                 .name("seed")
                 .bind(Address.loopback(0))
-                .settings(settings -> settings.timings(dev.grapevine.serf.memberlist.Timings.LOCAL))
+                .settings(settings -> settings.timings(dev.grapevine.serf.types.Timings.LOCAL))
                 .start()) {
             seed.onUserEvent("hello", event -> received.add(String.valueOf(event.payload())));
             // Use a free port and a unique name.

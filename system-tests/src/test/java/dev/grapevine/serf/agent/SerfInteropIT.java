@@ -4,7 +4,7 @@ import static dev.grapevine.serf.agent.SerfProcess.Kind.OURS;
 import static dev.grapevine.serf.agent.SerfProcess.Kind.REAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
 import dev.grapevine.system.Conditions;

@@ -1,6 +1,6 @@
 package dev.grapevine.sim.broadcast;
 
-import dev.grapevine.sim.Rng;
+import dev.grapevine.sim.internal.Rng;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

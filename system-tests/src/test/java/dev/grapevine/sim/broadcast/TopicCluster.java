@@ -13,7 +13,7 @@ import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolContext;
-import dev.grapevine.sim.Quantile;
+import dev.grapevine.sim.internal.Quantile;
 import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.RingNeighbors;
 import dev.grapevine.topic.TopicCommand;

@@ -1,6 +1,6 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.sim.Rng;
+import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.sim.epidemic.Verification;
 import java.util.ArrayList;
 import java.util.Collections;

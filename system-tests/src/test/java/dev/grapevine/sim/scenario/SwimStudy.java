@@ -5,7 +5,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Input;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.Rng;
+import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.List;

@@ -2,14 +2,13 @@ package dev.grapevine.bitcoin.node;
 
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinEvent;
-import dev.grapevine.bitcoin.BitcoinMachine;
 import dev.grapevine.bitcoin.BitcoinSettings;
 import dev.grapevine.bitcoin.BitcoinStatus;
 import dev.grapevine.bitcoin.NetworkReport;
 import dev.grapevine.bitcoin.Propagation;
-import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Network;
-import dev.grapevine.bitcoin.wire.Transaction;
+import dev.grapevine.bitcoin.Hash;
+import dev.grapevine.bitcoin.Network;
+import dev.grapevine.bitcoin.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.runtime.DriverSettings;
@@ -54,7 +53,7 @@ public final class BitcoinNode implements AutoCloseable {
                 .maxStreams(MAX_CONNECTIONS, MAX_CONNECTIONS)
                 .streamIdle(IDLE_TIMEOUT)
                 .maxBufferedBytes(BUFFERED_BYTES);
-        this.host = loop.start(new BitcoinMachine(settings, new SecureRandom()), sockets, limits, this::onEvent);
+        this.host = loop.start(settings.newMachine(new SecureRandom()), sockets, limits, this::onEvent);
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.grapevine.cassandra.wire;
 
+import dev.grapevine.cassandra.EndpointState;
+import dev.grapevine.cassandra.VersionedValue;
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.Wire;
 import java.io.ByteArrayOutputStream;

@@ -3,6 +3,9 @@ package dev.grapevine.cassandra.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.cassandra.ApplicationState;
+import dev.grapevine.cassandra.EndpointState;
+import dev.grapevine.cassandra.VersionedValue;
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;

@@ -45,4 +45,11 @@ public final class Flags {
             for (int i = 0; i < BITS.length; i++) if (WORDS[i].equals(word)) flags |= BITS[i];
         return flags;
     }
+
+    /** Returns {@code alive}, {@code suspect}, {@code failed} or {@code unknown}. */
+    public static String status(int flags) {
+        if ((flags & FAIL) != 0) return "failed";
+        if ((flags & PFAIL) != 0) return "suspect";
+        return (flags & (HANDSHAKE | NOADDR)) != 0 ? "unknown" : "alive";
+    }
 }

@@ -3,12 +3,14 @@ package dev.grapevine.redis.node;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
-import dev.grapevine.redis.RedisCommand;
+import dev.grapevine.redis.engine.ConfigChanged;
+import dev.grapevine.redis.engine.RedisCommand;
 import dev.grapevine.redis.RedisEvent;
-import dev.grapevine.redis.RedisMachine;
+import dev.grapevine.redis.engine.RedisMachine;
 import dev.grapevine.redis.RedisMember;
-import dev.grapevine.redis.RedisSettings;
-import dev.grapevine.redis.Slots;
+import dev.grapevine.redis.engine.RedisSettings;
+import dev.grapevine.redis.engine.SeedChecked;
+import dev.grapevine.redis.engine.Slots;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketDriver;
@@ -74,7 +76,7 @@ public final class RedisNode implements AutoCloseable {
     private final SocketDriver host;
     private final Departure departure;
     private final AtomicBoolean isStopped = new AtomicBoolean();
-    private volatile CompletableFuture<RedisEvent.SeedChecked> seedChecked = new CompletableFuture<>();
+    private volatile CompletableFuture<SeedChecked> seedChecked = new CompletableFuture<>();
 
     RedisNode(
             RedisSettings settings,
@@ -167,11 +169,6 @@ public final class RedisNode implements AutoCloseable {
                 ByteBuffer.wrap(message.getBytes(StandardCharsets.UTF_8))));
     }
 
-    /** Runs any command; {@link RedisCommand} documents the result types. */
-    public CompletableFuture<Object> command(RedisCommand command) {
-        return host.command(command);
-    }
-
     /** Adds a listener for cluster events. */
     public void onEvent(Consumer<RedisEvent.ClusterEvent> listener) {
         listeners.add(event -> {
@@ -215,7 +212,7 @@ public final class RedisNode implements AutoCloseable {
 
     private void checkSeed(long timeoutMillis) throws IOException, InterruptedException {
         try {
-            RedisEvent.SeedChecked seed = seedChecked.get(timeoutMillis, TimeUnit.MILLISECONDS);
+            SeedChecked seed = seedChecked.get(timeoutMillis, TimeUnit.MILLISECONDS);
             if (!seed.isSameCluster())
                 throw new IOException("the bus at " + seed.bus() + " belongs to another cluster than this node;"
                         + " use a new node with an empty data directory for each cluster");
@@ -234,15 +231,15 @@ public final class RedisNode implements AutoCloseable {
     }
 
     private void onEvent(Event event) {
-        if (!(event instanceof RedisEvent published)) return; // other events only feed the metrics
-        if (published instanceof RedisEvent.SeedChecked seed) seedChecked.complete(seed);
-        if (published instanceof RedisEvent.ConfigChanged(String nodesConf) && file != null)
+        if (event instanceof SeedChecked seed) seedChecked.complete(seed);
+        if (event instanceof ConfigChanged(String nodesConf) && file != null)
             try {
                 PrivateFile.write(file, nodesConf);
                 host.reportDiskError(null);
             } catch (IOException e) {
                 host.reportDiskError(e);
             }
+        if (!(event instanceof RedisEvent published)) return;
         if (published instanceof RedisEvent.ClusterEvent clusterEvent
                 && clusterEvent.kind() == RedisEvent.Kind.ACCEPTED) accepted.countDown();
         for (Consumer<? super RedisEvent> listener : listeners) listener.accept(published);

@@ -2,7 +2,7 @@ package dev.grapevine.redis.node;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent;
-import dev.grapevine.redis.RedisSettings;
+import dev.grapevine.redis.engine.RedisSettings;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.store.DirectoryLock;

@@ -1,7 +1,7 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import dev.grapevine.runtime.Signals;
 import java.io.IOException;
 import java.net.InetSocketAddress;

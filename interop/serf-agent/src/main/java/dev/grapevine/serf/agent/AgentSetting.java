@@ -1,6 +1,6 @@
 package dev.grapevine.serf.agent;
 
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import java.util.List;
 import java.util.stream.Collectors;
 

@@ -1,7 +1,7 @@
 package dev.grapevine.serf.agent;
 
-import dev.grapevine.core.Version;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.internal.Version;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
 import java.security.SecureRandom;

@@ -1,6 +1,6 @@
 package dev.grapevine.serf.agent;
 
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

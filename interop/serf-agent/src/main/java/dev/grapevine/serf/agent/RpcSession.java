@@ -1,12 +1,12 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.serf.Re2;
+import dev.grapevine.serf.wire.Re2;
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfMember;
-import dev.grapevine.serf.WireCoordinate;
-import dev.grapevine.serf.memberlist.Versions;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.wire.WireCoordinate;
+import dev.grapevine.serf.types.Versions;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackWriter;

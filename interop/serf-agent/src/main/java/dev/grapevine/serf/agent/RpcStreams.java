@@ -3,7 +3,7 @@ package dev.grapevine.serf.agent;
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfEvent.MemberChange;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.node.SerfQuery;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;

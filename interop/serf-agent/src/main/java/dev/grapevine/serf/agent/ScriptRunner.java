@@ -2,7 +2,7 @@ package dev.grapevine.serf.agent;
 
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMember;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

@@ -4,7 +4,7 @@ import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMember;
 import dev.grapevine.serf.SerfStats;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.node.SerfNode;
 import dev.grapevine.serf.node.SerfQuery;
 import dev.grapevine.store.PrivateFile;

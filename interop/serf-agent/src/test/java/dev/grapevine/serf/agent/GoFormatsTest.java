@@ -3,7 +3,7 @@ package dev.grapevine.serf.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.core.GoDuration;
+import dev.grapevine.internal.GoDuration;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

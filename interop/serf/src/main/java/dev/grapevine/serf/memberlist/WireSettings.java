@@ -1,6 +1,6 @@
 package dev.grapevine.serf.memberlist;
 
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 
 /**
  * The settings for encoding messages. A node rejects messages with a different label, and plaintext messages if it has

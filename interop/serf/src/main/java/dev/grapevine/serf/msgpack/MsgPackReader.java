@@ -1,5 +1,6 @@
 package dev.grapevine.serf.msgpack;
 
+import dev.grapevine.serf.types.Bytes;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +30,7 @@ public final class MsgPackReader {
     }
 
     public MsgPackReader(Bytes bytes) {
-        this(ByteBuffer.wrap(bytes.unsafe()));
+        this(bytes.buffer());
     }
 
     /** Returns the number of bytes read. */

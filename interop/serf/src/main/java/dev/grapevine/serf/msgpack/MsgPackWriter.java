@@ -1,5 +1,6 @@
 package dev.grapevine.serf.msgpack;
 
+import dev.grapevine.serf.types.Bytes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -78,7 +79,7 @@ public final class MsgPackWriter {
         } else if (length < 32) octet(0xA0 | length);
         else if (length <= 0xFFFF) octet(0xDA).bigEndian(length, 2);
         else octet(0xDB).bigEndian(length, 4);
-        return raw(value.unsafe(), 0, length);
+        return raw(value);
     }
 
     /** Writes an unsigned 64-bit integer in the shortest format. */
@@ -132,7 +133,10 @@ public final class MsgPackWriter {
 
     /** Writes raw bytes. */
     public MsgPackWriter raw(Bytes value) {
-        return raw(value.unsafe(), 0, value.size());
+        ensureCapacity(value.size());
+        value.putInto(ByteBuffer.wrap(bytes, size, value.size()));
+        size += value.size();
+        return this;
     }
 
     private MsgPackWriter bigEndian(long value, int count) {

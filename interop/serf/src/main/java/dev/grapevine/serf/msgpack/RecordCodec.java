@@ -1,5 +1,6 @@
 package dev.grapevine.serf.msgpack;
 
+import dev.grapevine.serf.types.Bytes;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -1,7 +1,7 @@
 package dev.grapevine.serf.node;
 
 import dev.grapevine.serf.memberlist.Keyring;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.store.PrivateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.WireCoordinate;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.wire.WireCoordinate;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Signed;
 import dev.grapevine.serf.msgpack.Unsigned;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Unsigned;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.grapevine.serf.fuzz;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import dev.grapevine.serf.Re2;
+import dev.grapevine.serf.wire.Re2;
 import java.nio.charset.StandardCharsets;
 
 /** Fuzzes tag filters. The input is a regular expression, a zero byte, and a tag value. */

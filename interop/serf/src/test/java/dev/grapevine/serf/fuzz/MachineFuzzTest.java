@@ -11,7 +11,7 @@ import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfMachine;
 import dev.grapevine.serf.SerfMember;
 import dev.grapevine.serf.SerfSettings;
-import dev.grapevine.serf.memberlist.NodeAddress;
+import dev.grapevine.serf.types.NodeAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.random.RandomGeneratorFactory;

@@ -3,7 +3,7 @@ package dev.grapevine.serf.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.serf.Seeds;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

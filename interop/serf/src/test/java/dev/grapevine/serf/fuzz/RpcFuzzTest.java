@@ -1,7 +1,7 @@
 package dev.grapevine.serf.fuzz;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;

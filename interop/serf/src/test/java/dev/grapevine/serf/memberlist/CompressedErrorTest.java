@@ -2,7 +2,7 @@ package dev.grapevine.serf.memberlist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.serf.Snapshot;
-import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.types.Bytes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.grapevine.bitcoin.wire;
-
-import org.jspecify.annotations.NullMarked;

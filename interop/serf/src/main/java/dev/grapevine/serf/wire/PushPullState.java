@@ -1,0 +1,38 @@
+package dev.grapevine.serf.wire;
+
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.msgpack.MaxEntries;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serf's part of a push/pull. Source: hashicorp/serf, serf/messages.go, messagePushPull.
+ *
+ * @param statusLTimes the Lamport time of the last intent for each known member, {@code 0} if none
+ * @param events the event buffer; Serf sends all 512 slots, most of them empty
+ */
+public record PushPullState(
+        long lTime,
+        long eventLTime,
+        long queryLTime,
+        Map<String, Long> statusLTimes,
+        List<String> leftMembers,
+        @MaxEntries(PushPullState.MAX_EVENTS) List<Slot> events)
+        implements SerfMessage {
+    /** Twice the size of Serf's event buffer. Keeps a peer from making us allocate an object per byte it sends. */
+    static final int MAX_EVENTS = 1024;
+
+    public record Slot(
+            long lTime,
+            @MaxEntries(PushPullState.MAX_EVENTS) List<BufferedEvent> events) {}
+
+    public record BufferedEvent(String name, @Nullable Bytes payload) {}
+
+    /** Replaces the empty collections that peers may omit. */
+    public PushPullState {
+        statusLTimes = Objects.requireNonNullElse(statusLTimes, Map.of());
+        leftMembers = Objects.requireNonNullElse(leftMembers, List.of());
+    }
+}
