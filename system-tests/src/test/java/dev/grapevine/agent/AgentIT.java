@@ -244,7 +244,7 @@ class AgentIT {
 
         restarted.node().kill();
         restarted.close();
-        Files.writeString(directory.resolve("services.json"), "[{\"registr");
+        Files.writeString(directory.resolve("services.jsonl"), "[{\"ke\n");
         Agent damaged = start("a", Map.of("data-directory", directory.toString()));
         assertThat(get(damaged, "/v1/agent/services").body()).isEqualTo("{}");
         assertThat(directory.resolve("services.damaged")).exists();

@@ -66,13 +66,7 @@ final class Journal {
     /** @param directory null to persist nothing */
     Journal(@Nullable Path directory) throws IOException {
         file = directory == null ? null : directory.resolve("services.jsonl");
-        if (directory == null || file == null) return;
-        Path legacy = directory.resolve(LegacyServicesFile.NAME);
-        if (Files.exists(legacy)) { // it is deleted below, so an earlier release ran here last
-            LegacyServicesFile.read(legacy).forEach(this::apply);
-            rewrite(file, entries.values());
-            Files.deleteIfExists(legacy);
-        } else if (Files.exists(file)) load(file);
+        if (file != null && Files.exists(file)) load(file);
     }
 
     /** Loads what it can: a corrupt file must not prevent the agent from starting. */

@@ -3,11 +3,9 @@ package dev.grapevine.agent.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import dev.grapevine.Service.Health;
 import dev.grapevine.agent.health.Journal.Entry;
 import dev.grapevine.agent.http.Json;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -84,18 +82,6 @@ class JournalTest {
         Files.writeString(file(), "[{\"ke\n" + Files.readString(file()));
         assertThat(new Journal(directory).entries()).containsOnlyKeys("service/a");
         assertThat(directory.resolve("services.damaged")).exists();
-    }
-
-    @Test
-    void convertsTheFileOfEarlierReleases() throws IOException {
-        try (InputStream in = JournalTest.class.getResourceAsStream("services.json")) {
-            Files.copy(in, directory.resolve("services.json"));
-        }
-        Map<String, Entry> entries = new Journal(directory).entries();
-        assertThat(entries)
-                .containsOnlyKeys("service/web-1", "check/service:web-1", "check/_service_maintenance:web-1");
-        assertThat(entries.get("check/service:web-1").status().health()).isEqualTo(Health.WARNING);
-        assertThat(new Journal(directory).entries()).isEqualTo(entries);
     }
 
     @Test
