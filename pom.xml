@@ -32,6 +32,7 @@
     <module>examples/spring</module>
     <module>examples/dynamo</module>
     <module>bench</module>
+    <module>bench/scale</module>
     <module>docs-tests</module>
     <module>system-tests</module>
   </modules>

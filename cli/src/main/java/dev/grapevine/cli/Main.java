@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -93,9 +94,18 @@ public final class Main {
             SerfMain.main(List.of(args).subList(1, args.length).toArray(String[]::new));
             return;
         }
-        PrintWriter out = new PrintWriter(System.out, true, charsetOf("stdout.encoding"));
-        PrintWriter err = new PrintWriter(System.err, true, charsetOf("stderr.encoding"));
-        System.exit(run(out, err, args));
+        System.exit(run(stdout(), stderr(), args));
+    }
+
+    /** Like {@link #main}, for a command that is a program of its own, such as a study in {@code bench}. */
+    public static void runAndExit(Callable<Integer> command, String... args) {
+        Logging.forCommand();
+        System.exit(runCommand(command, stdout(), stderr(), args));
+    }
+
+    /** Like {@link #run}, for a command that is a program of its own. */
+    public static int runCommand(Callable<Integer> command, PrintWriter out, PrintWriter err, String... args) {
+        return configure(new CommandLine(command)).setOut(out).setErr(err).execute(args);
     }
 
     /**
@@ -162,6 +172,14 @@ public final class Main {
         return Arrays.stream(help.commandSpec().usageMessage().footer())
                 .map(line -> line.equals(ScenarioOptions.LIST) ? ScenarioOptions.list() : line + "\n")
                 .collect(Collectors.joining());
+    }
+
+    private static PrintWriter stdout() {
+        return new PrintWriter(System.out, true, charsetOf("stdout.encoding"));
+    }
+
+    private static PrintWriter stderr() {
+        return new PrintWriter(System.err, true, charsetOf("stderr.encoding"));
     }
 
     private static Charset charsetOf(String property) {

@@ -1,7 +1,6 @@
 package dev.grapevine.cli;
 
 import dev.grapevine.cli.epidemic.EpidemicCommand;
-import dev.grapevine.cli.scale.ScaleCommand;
 import dev.grapevine.cli.sim.FuzzCommand;
 import dev.grapevine.cli.sim.RunCommand;
 import dev.grapevine.cli.sim.SweepCommand;
@@ -19,7 +18,6 @@ import picocli.CommandLine.Command;
             RunCommand.class,
             FuzzCommand.class,
             SweepCommand.class,
-            ScaleCommand.class,
             WhatIfCommand.class,
             TraceCommand.class,
             EpidemicCommand.class,

@@ -60,7 +60,6 @@ class ArchitectureTest {
                             "core",
                             "node",
                             "sim",
-                            "testkit",
                             "agent",
                             "serf",
                             "serf-agent",

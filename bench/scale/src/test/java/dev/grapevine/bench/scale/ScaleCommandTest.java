@@ -1,4 +1,4 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,9 +24,10 @@ class ScaleCommandTest {
     private final StringWriter err = new StringWriter();
 
     private int run(String options, String... more) {
-        List<String> args = new ArrayList<>(List.of(("sim scale " + options).split(" ")));
+        List<String> args = new ArrayList<>(List.of(options.split(" ")));
         args.addAll(List.of(more));
-        return Main.run(new PrintWriter(out), new PrintWriter(err), args.toArray(String[]::new));
+        return Main.runCommand(
+                new ScaleCommand(), new PrintWriter(out), new PrintWriter(err), args.toArray(String[]::new));
     }
 
     @Test
@@ -83,7 +84,7 @@ class ScaleCommandTest {
         Measurement.Recovery start = new Measurement.Recovery(1.0, Map.of(), 0);
         List<Measurement> sizes = List.of(new Measurement(members, false, start, null, null, null, 1, 1));
         Workload workload = new Workload(Set.of(), false, 0, 0, 0, 0, 1, 1);
-        return new ScaleReport("grapevine sim scale", 1, workload, problems, Target.all(sizes), sizes);
+        return new ScaleReport("bench/scale/run", 1, workload, problems, Target.all(sizes), sizes);
     }
 
     @Test

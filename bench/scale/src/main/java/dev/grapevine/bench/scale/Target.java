@@ -1,13 +1,13 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
-import static dev.grapevine.cli.scale.Figures.seconds;
-import static dev.grapevine.cli.scale.Figures.times;
+import static dev.grapevine.bench.scale.Figures.seconds;
+import static dev.grapevine.bench.scale.Figures.times;
 
+import dev.grapevine.bench.scale.Measurement.Heap;
+import dev.grapevine.bench.scale.Measurement.Recovery;
+import dev.grapevine.bench.scale.Measurement.Spread;
+import dev.grapevine.bench.scale.Measurement.Steady;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.scale.Measurement.Heap;
-import dev.grapevine.cli.scale.Measurement.Recovery;
-import dev.grapevine.cli.scale.Measurement.Spread;
-import dev.grapevine.cli.scale.Measurement.Steady;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
@@ -7,7 +7,7 @@ import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
 import dev.grapevine.Topic;
-import dev.grapevine.cli.scale.Workload.Part;
+import dev.grapevine.bench.scale.Workload.Part;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;

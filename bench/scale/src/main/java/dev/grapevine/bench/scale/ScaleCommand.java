@@ -1,10 +1,11 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
+import dev.grapevine.bench.scale.Workload.Part;
+import dev.grapevine.cli.Main;
 import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
-import dev.grapevine.cli.scale.Workload.Part;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,9 +28,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code grapevine sim scale}: measures one fleet workload at several cluster sizes. */
+/** {@code bench/scale/run}: measures one fleet workload at several cluster sizes. */
 @Command(
-        name = "scale",
+        name = "bench/scale/run",
         description = {
             "Run services, a ring, a topic and a map at several cluster sizes, and check that the load per member stays"
                     + " flat and that convergence grows with log N.",
@@ -45,11 +46,11 @@ import picocli.CommandLine.Spec;
         },
         footer = {
             "  # A first look",
-            "  grapevine sim scale --members 100,300 --without partition",
+            "  bench/scale/run --members 100,300 --without partition",
             "  # All sizes, with tables and plots",
-            "  grapevine sim scale --out results --report scale.html",
+            "  bench/scale/run --out results --report scale.html",
             "  # Your own fleet",
-            "  grapevine sim scale --members 500 --health-changes 600 --without ring,map"
+            "  bench/scale/run --members 500 --health-changes 600 --without ring,map"
         })
 public final class ScaleCommand implements Callable<Integer> {
     private static final int MIN_MEMBERS = 2 * Workload.PUBLISHERS;
@@ -135,6 +136,11 @@ public final class ScaleCommand implements Callable<Integer> {
     private final Map<Integer, Measurement> results = new ConcurrentSkipListMap<>();
     private final Map<Integer, String> problems = new ConcurrentSkipListMap<>();
 
+    /** Runs the command line and exits the process with its exit code. */
+    public static void main(String[] args) {
+        Main.runAndExit(new ScaleCommand(), args);
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         Workload workload = workload();
@@ -209,7 +215,7 @@ public final class ScaleCommand implements Callable<Integer> {
             String problem = isOutOfMemory(e)
                     ? label + " need more than "
                             + Numbers.format(Runtime.getRuntime().maxMemory() >> 20)
-                            + " MiB of heap: set GRAPEVINE_OPTS=-Xmx..., or choose fewer --members."
+                            + " MiB of heap: set BENCH_HEAP, or choose fewer --members."
                     : "The simulation of " + label + " failed: " + e;
             problems.put(size, problem);
             output.printError(problem);
@@ -233,7 +239,7 @@ public final class ScaleCommand implements Callable<Integer> {
                 Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
         List<Measurement> sizes = List.copyOf(results.values());
         ScaleReport report = new ScaleReport(
-                "grapevine " + String.join(" ", arguments),
+                "bench/scale/run " + String.join(" ", arguments),
                 output.seed(1),
                 workload,
                 new TreeMap<>(problems),

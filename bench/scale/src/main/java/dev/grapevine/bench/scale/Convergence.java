@@ -1,10 +1,10 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import dev.grapevine.Ring;
 import dev.grapevine.Service;
+import dev.grapevine.bench.scale.SpreadMeter.Update;
+import dev.grapevine.bench.scale.Workload.Part;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.scale.SpreadMeter.Update;
-import dev.grapevine.cli.scale.Workload.Part;
 import dev.grapevine.membership.Member;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
-import dev.grapevine.cli.scale.SpreadMeter.Update;
-import dev.grapevine.cli.scale.Workload.Part;
+import dev.grapevine.bench.scale.SpreadMeter.Update;
+import dev.grapevine.bench.scale.Workload.Part;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

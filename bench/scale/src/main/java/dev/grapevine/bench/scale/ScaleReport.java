@@ -1,8 +1,8 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
+import dev.grapevine.bench.scale.Figures.Table;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.cli.scale.Figures.Table;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +14,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The result of {@code sim scale}, and its {@code --json} document.
+ * The result of {@code bench/scale/run}, and its {@code --json} document.
  *
  * @param command repeats the run
  * @param problems why a size is incomplete, by its number of members
@@ -42,7 +42,8 @@ record ScaleReport(
         try {
             earlier = JsonMapper.shared().readValue(file, ScaleReport.class);
         } catch (JacksonException e) {
-            throw new IllegalArgumentException(file + " is not a result of sim scale: choose another directory", e);
+            throw new IllegalArgumentException(
+                    file + " is not a result of bench/scale/run: choose another directory", e);
         }
         if (earlier.seed != seed || !earlier.workload.equals(workload))
             throw new IllegalArgumentException(file + " has another workload or seed: choose another directory");

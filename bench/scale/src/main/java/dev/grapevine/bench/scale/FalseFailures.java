@@ -1,4 +1,4 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;

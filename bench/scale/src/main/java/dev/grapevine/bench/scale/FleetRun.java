@@ -1,11 +1,11 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
+import dev.grapevine.bench.scale.Measurement.Heap;
+import dev.grapevine.bench.scale.Measurement.Load;
+import dev.grapevine.bench.scale.Measurement.Recovery;
+import dev.grapevine.bench.scale.Measurement.Steady;
+import dev.grapevine.bench.scale.Workload.Part;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.scale.Measurement.Heap;
-import dev.grapevine.cli.scale.Measurement.Load;
-import dev.grapevine.cli.scale.Measurement.Recovery;
-import dev.grapevine.cli.scale.Measurement.Steady;
-import dev.grapevine.cli.scale.Workload.Part;
 import dev.grapevine.testkit.Fault;
 import java.time.Duration;
 import java.util.ArrayList;

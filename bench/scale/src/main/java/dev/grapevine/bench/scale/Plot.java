@@ -1,8 +1,8 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
+import dev.grapevine.bench.scale.Measurement.Recovery;
+import dev.grapevine.bench.scale.Measurement.Steady;
 import dev.grapevine.cli.output.Page.Line;
-import dev.grapevine.cli.scale.Measurement.Recovery;
-import dev.grapevine.cli.scale.Measurement.Steady;
 import java.awt.Color;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
-import dev.grapevine.cli.scale.SpreadMeter.Update;
+import dev.grapevine.bench.scale.SpreadMeter.Update;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import dev.grapevine.core.Effects;
 import java.lang.reflect.Array;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>JOL would do this through {@code sun.misc.Unsafe}, which warns since Java 24 and refuses records and lambdas.
  */
 final class ObjectGraph {
-    /** The JDK's containers, whose spare capacity only their fields reveal. The launcher opens these packages. */
+    /** The JDK's containers, whose spare capacity only their fields reveal. {@code jvm.options} opens these packages. */
     static final List<String> OPENED = List.of("java.util", "java.util.concurrent", "java.util.concurrent.atomic");
 
     private static final String OURS = "dev.grapevine";

@@ -1,4 +1,4 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.core.Address;

@@ -1,11 +1,11 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
+import dev.grapevine.bench.scale.Measurement.Heap;
+import dev.grapevine.bench.scale.Measurement.Load;
+import dev.grapevine.bench.scale.Measurement.Recovery;
+import dev.grapevine.bench.scale.Measurement.Spread;
+import dev.grapevine.bench.scale.Measurement.Steady;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.scale.Measurement.Heap;
-import dev.grapevine.cli.scale.Measurement.Load;
-import dev.grapevine.cli.scale.Measurement.Recovery;
-import dev.grapevine.cli.scale.Measurement.Spread;
-import dev.grapevine.cli.scale.Measurement.Steady;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,4 +1,4 @@
-package dev.grapevine.cli.scale;
+package dev.grapevine.bench.scale;
 
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;

@@ -1,3 +1,0 @@
-/** {@code grapevine sim scale}: one fleet workload at several cluster sizes, measured against targets. */
-@org.jspecify.annotations.NullMarked
-package dev.grapevine.cli.scale;
