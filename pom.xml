@@ -72,6 +72,7 @@
     <jackson.version>3.2.4</jackson.version>
     <caffeine.version>3.3.1</caffeine.version>
     <guava.version>33.7.2-jre</guava.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <re2j.version>1.9</re2j.version>
     <lz4.version>1.14.1</lz4.version>
     <config.version>1.4.10</config.version>
@@ -174,6 +175,7 @@
       <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>${uplot.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version></dependency>
       <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>

@@ -20,7 +20,10 @@
       <outputDirectory>licenses/${artifact.artifactId}</outputDirectory><scope>runtime</scope><fileMode>0644</fileMode>
       <excludes><exclude>dev.grapevine:*</exclude></excludes>
       <unpack>true</unpack>
-      <unpackOptions><includes><include>**/*LICENSE*</include><include>**/*NOTICE*</include></includes></unpackOptions>
+      <unpackOptions>
+        <includes><include>**/*LICENSE*</include><include>**/*NOTICE*</include></includes>
+        <excludes><exclude>**/*.class</exclude></excludes>
+      </unpackOptions>
     </dependencySet>
   </dependencySets>
 </component>

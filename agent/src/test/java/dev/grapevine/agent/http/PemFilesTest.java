@@ -1,0 +1,123 @@
+package dev.grapevine.agent.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.security.KeyStore;
+import java.security.KeyStoreException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PemFilesTest {
+    private static final Path VECTORS = Path.of("src/test/resources/vectors/pem");
+
+    @TempDir
+    Path directory;
+
+    private static String text(String vector) throws IOException {
+        return Files.readString(VECTORS.resolve(vector));
+    }
+
+    private static List<String> subjects(KeyStore store) throws KeyStoreException {
+        return Arrays.stream(store.getCertificateChain(store.aliases().nextElement()))
+                .map(each -> ((X509Certificate) each).getSubjectX500Principal().getName())
+                .toList();
+    }
+
+    private static void assertRejected(Path chain, Path key, String message) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ReloadingKeyStore.context(chain, key))
+                .withMessageContaining(message)
+                .withMessageNotContaining("\n");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> PemFiles.clientContext(null, chain, key))
+                .withMessageContaining(message)
+                .withMessageNotContaining("\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rsa, pkcs1", "rsa, pkcs8", "ec, sec1", "ec, pkcs8", "ed25519, pkcs8"})
+    void serversAndClientsTakeTheSameKeys(String kind, String format) throws KeyStoreException {
+        Path chain = VECTORS.resolve(kind + ".pem");
+        Path key = VECTORS.resolve(kind + "-" + format + ".key");
+
+        assertThat(subjects(PemFiles.keyStore(chain, key))).containsExactly("CN=" + kind, "CN=ca");
+        assertThat(ReloadingKeyStore.context(chain, key)).isNotNull();
+        assertThat(PemFiles.clientContext(VECTORS.resolve("ca.pem"), chain, key))
+                .isNotNull();
+    }
+
+    @Test
+    void oneFileMayHoldTheChainTheKeyAndOtherText() throws Exception {
+        String parameters = "-----BEGIN DH PARAMETERS-----\nMAA=\n-----END DH PARAMETERS-----\n";
+        String both = "\uFEFF" + text("ec.pem") + "subject=CN=ec\n" + parameters + text("ec-sec1.key");
+        Path file = Files.writeString(directory.resolve("both.pem"), both.replace("\n", "\r\n"));
+
+        assertThat(subjects(PemFiles.keyStore(file, file))).containsExactly("CN=ec", "CN=ca");
+    }
+
+    @Test
+    void aCertificateMayBeDer() throws Exception {
+        Path key = VECTORS.resolve("ec-sec1.key");
+        KeyStore store = PemFiles.keyStore(VECTORS.resolve("ec.pem"), key);
+        byte[] der = store.getCertificate(store.aliases().nextElement()).getEncoded();
+
+        assertThat(subjects(PemFiles.keyStore(Files.write(directory.resolve("ec.der"), der), key)))
+                .containsExactly("CN=ec");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ec.pem, encrypted-pkcs8.key, encrypted-pkcs8.key is encrypted",
+        "ec.pem, encrypted-sec1.key, encrypted-sec1.key is encrypted",
+        "ec.pem, ec.pem, ec.pem has no PEM private key",
+        "ec.pem, README.md, README.md has no PEM private key",
+        "ec.pem, ca.key, ca.key is not the key of the first certificate",
+        "ec.pem, rsa-pkcs1.key, rsa-pkcs1.key is not the key of the first certificate",
+        "ec.pem, none.key, none.key is not a readable file",
+        "., ec-sec1.key, . is not a readable file",
+        "ca.key, ca.key, ca.key is not a PEM file of certificates"
+    })
+    void aWrongFileIsNamedInOneLine(String chain, String key, String message) {
+        assertRejected(VECTORS.resolve(chain), VECTORS.resolve(key), message);
+    }
+
+    @Test
+    void aDamagedFileIsNamedInOneLine() throws IOException {
+        Path chain = VECTORS.resolve("ec.pem");
+        Path key = VECTORS.resolve("ec-pkcs8.key");
+        Path bad = directory.resolve("bad");
+        for (String damage : List.of("\n!", "\nAAAAM")) {
+            Files.writeString(bad, text("ec-pkcs8.key").replaceFirst("\nM", damage));
+            assertRejected(chain, bad, "bad has no PEM private key");
+            Files.writeString(bad, text("ec.pem").replaceFirst("\nM", damage));
+            assertRejected(bad, key, "bad has a damaged certificate");
+        }
+        assertRejected(
+                chain,
+                Files.writeString(bad, text("ec-pkcs8.key").replace("PRIVATE", "OPENSSH PRIVATE")),
+                "bad has no");
+        assertRejected(Files.writeString(bad, text("ec.pem") + text("rsa.pem")), key, "bad is not a chain");
+    }
+
+    @Test
+    void aRenewalCountsOnceBothFilesAreWritten() throws Exception {
+        Path chain = Files.writeString(directory.resolve("chain"), text("ec.pem"));
+        Path key = Files.writeString(directory.resolve("key"), text("ec-sec1.key"));
+        ReloadingKeyStore store = new ReloadingKeyStore(chain, key);
+
+        Files.setLastModifiedTime(Files.writeString(chain, text("rsa.pem")), FileTime.fromMillis(0));
+        assertThat(subjects(store.getKeyStore())).startsWith("CN=ec");
+        Files.setLastModifiedTime(Files.writeString(key, text("rsa-pkcs1.key")), FileTime.fromMillis(0));
+        assertThat(subjects(store.getKeyStore())).startsWith("CN=rsa");
+    }
+}
