@@ -70,6 +70,12 @@
     <h2.version>2.5.252</h2.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <jackson.version>3.2.4</jackson.version>
+    <jackson2.version>2.22.3</jackson2.version>
+    <!-- grapevine-jackson is also tested with the Jackson of Quarkus 3.33, and with the oldest that it supports. -->
+    <jackson-quarkus.version>2.21.2</jackson-quarkus.version>
+    <jackson-quarkus-annotations.version>2.21</jackson-quarkus-annotations.version>
+    <jackson-oldest.version>2.16.2</jackson-oldest.version>
+    <kotlin.version>2.2.0</kotlin.version>
     <caffeine.version>3.3.1</caffeine.version>
     <guava.version>33.7.2-jre</guava.version>
     <bouncycastle.version>1.87</bouncycastle.version>

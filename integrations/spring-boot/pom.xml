@@ -32,12 +32,9 @@
       <exclusions><exclusion><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></exclusion></exclusions>
     </dependency>
     <!-- So does Jackson: version 3 with Spring Boot 4, and version 2 with Spring Boot 3.5. -->
-    <dependency>
-      <groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId>
-      <exclusions><exclusion><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></exclusion></exclusions>
-    </dependency>
-    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><optional>true</optional></dependency>
-    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-commons</artifactId><version>${spring-cloud.version}</version><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-loadbalancer</artifactId><version>${spring-cloud.version}</version><optional>true</optional></dependency>

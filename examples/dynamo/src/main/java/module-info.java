@@ -8,6 +8,7 @@ module dev.grapevine.examples.dynamo {
     requires jdk.httpserver;
     requires lmdbjava;
     requires org.slf4j;
+    requires tools.jackson.databind;
 
     opens dev.grapevine.examples.dynamo; // for Jackson and picocli
 }

@@ -12,7 +12,6 @@ module dev.grapevine.spring {
     requires static dev.grapevine.caffeine;
     requires static spring.context.support;
     requires static com.fasterxml.jackson.annotation;
-    requires static com.fasterxml.jackson.databind;
     requires static dev.grapevine.jackson;
     requires static dev.grapevine.micrometer;
     requires static dev.grapevine.seeds;

@@ -20,7 +20,6 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
-import tools.jackson.core.type.TypeReference;
 
 /** Subscribes the methods that have a {@link GrapevineListener}, once all beans exist. That creates lazy beans too. */
 final class ListenerSubscriber implements SmartInitializingSingleton {
@@ -77,24 +76,12 @@ final class ListenerSubscriber implements SmartInitializingSingleton {
                 .getIfAvailable();
         if (bean != null) return bean;
         Type target = type.hasGenerics() ? type.getType() : type.toClass();
-        if (isPresent("tools.jackson.databind.ObjectMapper")) return Jackson3.codecOf(target);
-        if (isPresent("com.fasterxml.jackson.databind.ObjectMapper")) return Jackson2Codec.of(target);
+        if (isPresent("tools.jackson.databind.ObjectMapper")
+                || isPresent("com.fasterxml.jackson.databind.ObjectMapper")) return JacksonCodec.of(target);
         throw new IllegalArgumentException("add Jackson to the class path, or a bean of the type Codec<" + type + ">");
     }
 
     private boolean isPresent(String className) {
         return ClassUtils.isPresent(className, beans.getBeanClassLoader());
-    }
-
-    /** A class of its own, so that it is loaded only if Jackson 3 is there. */
-    private static final class Jackson3 {
-        static Codec<?> codecOf(Type type) {
-            return JacksonCodec.of(new TypeReference<Object>() {
-                @Override
-                public Type getType() {
-                    return type;
-                }
-            });
-        }
     }
 }

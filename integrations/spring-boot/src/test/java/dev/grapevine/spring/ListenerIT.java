@@ -1,16 +1,13 @@
 package dev.grapevine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.TypedTopic;
 import dev.grapevine.jackson.JacksonCodec;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,9 +30,6 @@ class ListenerIT {
     record Order(String item, int count) {}
 
     record Sku(String code) {}
-
-    record Polymorphic(
-            @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS) Object value) {}
 
     static class Listeners {
         @GrapevineListener("${shop.topic}")
@@ -117,12 +111,5 @@ class ListenerIT {
                 .withClassLoader(new FilteredClassLoader("tools.jackson", "com.fasterxml"))
                 .withBean(Listeners.class)
                 .run(context -> assertThat(context.getStartupFailure()).hasMessageContaining("add Jackson"));
-    }
-
-    @Test
-    void jackson2LoadsNoClassThatAValueNames() throws IOException {
-        Codec<Polymorphic> codec = Jackson2Codec.of(Polymorphic.class);
-        byte[] bytes = codec.encode(new Polymorphic(new Sku("a")));
-        assertThatThrownBy(() -> codec.decode(bytes)).hasMessageContaining("class names in values are not loaded");
     }
 }

@@ -3,8 +3,6 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.Service;
@@ -26,6 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 class PropertiesIT {
     private final ApplicationContextRunner application =
@@ -37,7 +37,8 @@ class PropertiesIT {
         File metadata = new File("target/classes/META-INF/spring-configuration-metadata.json");
         for (JsonNode property : new ObjectMapper().readTree(metadata).get("properties"))
             descriptions.put(
-                    property.get("name").asText(), property.path("description").asText());
+                    property.get("name").asString(),
+                    property.path("description").asString());
         List<String> settings = Arrays.stream(Grapevine.Builder.class.getMethods())
                 .filter(method -> method.getReturnType() == Grapevine.Builder.class)
                 .map(Method::getName)

@@ -22,8 +22,9 @@ final class Peers {
     private static final Codec<Write> WRITES = JacksonCodec.of(Write.class);
     private static final Codec<Written> WRITTEN = JacksonCodec.of(Written.class);
     private static final Codec<Merge> MERGES = JacksonCodec.of(Merge.class);
-    private static final Codec<Map<String, String>> HASHES = JacksonCodec.of(new TypeReference<>() {});
-    private static final Codec<List<String>> PATHS = JacksonCodec.of(new TypeReference<>() {});
+    private static final Codec<Map<String, String>> HASHES =
+            JacksonCodec.of(new TypeReference<Map<String, String>>() {}.getType());
+    private static final Codec<List<String>> PATHS = JacksonCodec.of(new TypeReference<List<String>>() {}.getType());
 
     enum Outcome {
         STORED,
