@@ -392,6 +392,8 @@
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
+              <!-- Each run is too short for the optimizing JIT compiler to pay off. -->
+              <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option><option>-J-XX:+UseSerialGC</option></additionalJOptions>
             </configuration>
             <executions><execution><id>javadoc</id><goals><goal>jar</goal></goals></execution></executions>
           </plugin>

@@ -56,6 +56,11 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
+      <plugin>
+        <!-- No module-info.java, as in Spring itself: it would have to require Spring Cloud's jars by their file names. -->
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>
+        <configuration><archive><manifestEntries><Automatic-Module-Name>dev.grapevine.spring</Automatic-Module-Name></manifestEntries></archive></configuration>
+      </plugin>
     </plugins>
   </build>
 </project>
