@@ -1,6 +1,5 @@
 package dev.grapevine.coordinates;
 
-import dev.grapevine.coordinates.engine.Vivaldi;
 import java.util.Arrays;
 
 /**

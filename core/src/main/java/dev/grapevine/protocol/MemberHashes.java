@@ -48,7 +48,8 @@ public final class MemberHashes {
 
     /** Returns {@link #versionHash(Member)}, given the precomputed hash of the name. */
     public static int versionHash(Member member, long nameHash) {
-        int stableStatus = member.status() == Status.SUSPECT ? 0 : member.status().ordinal();
+        int stableStatus =
+                member.status() == Status.SUSPECT ? 0 : member.status().ordinal();
         int hash = (int) Hash.mix(Hash.mix(nameHash ^ member.generation()) + member.incarnation() * 4 + stableStatus);
         return hash == 0 ? 1 : hash;
     }

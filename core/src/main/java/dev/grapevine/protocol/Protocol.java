@@ -2,9 +2,9 @@ package dev.grapevine.protocol;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.internal.OpenRing;
 import dev.grapevine.wire.Encodable;
 import java.util.List;
 

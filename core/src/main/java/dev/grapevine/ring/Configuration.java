@@ -1,7 +1,7 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.internal.OpenRing;
+import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.swim.KnownPeer;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.util.List;

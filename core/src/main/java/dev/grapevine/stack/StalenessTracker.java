@@ -1,7 +1,6 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
@@ -9,6 +8,7 @@ import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.stack.StalenessMessage.Request;
 import dev.grapevine.stack.StalenessMessage.Response;
 import dev.grapevine.state.StateReplica;
+import dev.grapevine.swim.MembershipSettings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -230,10 +230,12 @@ final class AntiEntropy {
             return;
         }
         Member local = row < 0 ? null : context.table.member(row);
-        if (local != null && !MemberOrder.isOlderThan(local, remote.generation(), remote.incarnation(), remote.status())) {
+        if (local != null
+                && !MemberOrder.isOlderThan(local, remote.generation(), remote.incarnation(), remote.status())) {
             // Our record is newer. Send it back, so that one exchange updates both sides.
             if (MemberOrder.isOlderThan(remote, local.generation(), local.incarnation(), local.status())
-                    && MemberHashes.versionHash(local) != MemberHashes.versionHash(remote)) context.send(from, new Message.MemberRecord(local));
+                    && MemberHashes.versionHash(local) != MemberHashes.versionHash(remote))
+                context.send(from, new Message.MemberRecord(local));
             if (remote.isLive() && local.status() == Status.FAILED)
                 prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
             return;

@@ -47,7 +47,9 @@ final class JoinHandler {
         Member joiner = join.self();
         memberList.self.onJoinedThrough(join.to(), from);
         int row = context.table.row(joiner.name());
-        if (row < 0 || MemberOrder.isPlausibleSuccessor(context.table.member(row), joiner.generation(), joiner.incarnation())) {
+        if (row < 0
+                || MemberOrder.isPlausibleSuccessor(
+                        context.table.member(row), joiner.generation(), joiner.incarnation())) {
             if (row < 0 || isAtAddressOf(context.table.member(row), joiner)) {
                 if (row != context.self.row) admit(joiner, from);
             } else if (row == context.self.row) {

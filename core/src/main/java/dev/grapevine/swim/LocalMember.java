@@ -150,7 +150,8 @@ final class LocalMember {
         Member self = context.self.member;
         resumedNanos = context.nowNanos;
         pausedIncarnation = self.incarnation();
-        if (!context.view().needsAgreement()) announce(MemberOrder.supersede(self, self.incarnation())); // only neighbors hear it
+        if (!context.view().needsAgreement())
+            announce(MemberOrder.supersede(self, self.incarnation())); // only neighbors hear it
         else
             for (Member peer :
                     context.table.sample(context.settings.gossipFanout(), context.self, null, context.random))

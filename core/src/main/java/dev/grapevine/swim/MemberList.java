@@ -123,7 +123,8 @@ final class MemberList {
      */
     private boolean hasTombstone(Member claim, Route from) {
         Member left = tombstones.get(claim.name());
-        if (left == null || MemberOrder.isOlderThan(left, claim.generation(), claim.incarnation(), claim.status())) return false;
+        if (left == null || MemberOrder.isOlderThan(left, claim.generation(), claim.incarnation(), claim.status()))
+            return false;
         if (!from.isStream()) context.send(from, new Message.MemberRecord(left));
         return true;
     }
@@ -170,7 +171,8 @@ final class MemberList {
             self.onClaim(left.generation(), left.incarnation(), Status.LEFT, null, from);
             return;
         }
-        if (state == null || !MemberOrder.isOlderThan(state.member, left.generation(), left.incarnation(), Status.LEFT)) return;
+        if (state == null || !MemberOrder.isOlderThan(state.member, left.generation(), left.incarnation(), Status.LEFT))
+            return;
         // For a newer generation this node knows only that it left. The old address no longer matters.
         Member departed = state.member.generation() == left.generation()
                 ? state.member

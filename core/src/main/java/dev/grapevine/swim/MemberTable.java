@@ -262,7 +262,8 @@ final class MemberTable {
         if (member.isLive()) live += delta;
         if (member.status() == Status.FAILED) failed += delta;
         if (member.status() == Status.SUSPECT) suspects += delta;
-        if (delta > 0) versions[row] = member.status() == Status.LEFT ? 0 : MemberHashes.versionHash(member, hashes[row]);
+        if (delta > 0)
+            versions[row] = member.status() == Status.LEFT ? 0 : MemberHashes.versionHash(member, hashes[row]);
         digest ^= versions[row];
         bucketDigests[TableDigest.bucket(hashes[row], TableDigest.MAX_BITS)] ^= versions[row];
     }

@@ -1,8 +1,8 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.membership.Member;
 import dev.grapevine.internal.OpenRing;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;

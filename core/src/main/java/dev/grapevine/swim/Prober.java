@@ -242,7 +242,8 @@ final class Prober {
             probe.requestedNanos = context.nowNanos;
             probe.relays = new LinkedHashMap<>();
             probe.nacked = new HashSet<>();
-            Message request = new Message.PingRequest(sequence, MemberHashes.identityTag(probe.target), probe.target.address());
+            Message request =
+                    new Message.PingRequest(sequence, MemberHashes.identityTag(probe.target), probe.target.address());
             for (Member relay : chooseRelays(probe)) {
                 probe.relays.put(relay.address(), relay.name());
                 context.send(relay.address(), request);

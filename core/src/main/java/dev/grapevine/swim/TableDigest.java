@@ -1,7 +1,5 @@
 package dev.grapevine.swim;
 
-import dev.grapevine.membership.Member;
-
 /**
  * Bucket hashes for finding the differences between two member tables. Members that left are excluded, because nodes
  * need not agree on them.

@@ -18,7 +18,8 @@ import java.util.TreeMap;
 final class ZoneGateways {
     static final int RANKS = 3;
 
-    private static final Comparator<Member> BY_HASH = Comparator.comparingLong(member -> MemberHashes.hash(member.name()));
+    private static final Comparator<Member> BY_HASH =
+            Comparator.comparingLong(member -> MemberHashes.hash(member.name()));
 
     private final Map<String, List<Member>> byZone = new TreeMap<>();
 

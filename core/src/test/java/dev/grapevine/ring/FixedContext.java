@@ -1,8 +1,8 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.membership.Member;
 import dev.grapevine.internal.OpenRing;
+import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.swim.Members;

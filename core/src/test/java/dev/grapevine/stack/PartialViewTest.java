@@ -9,10 +9,10 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Profile;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.HyParView;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.swim.Message;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
@@ -55,8 +55,7 @@ class PartialViewTest {
     }
 
     private static NodeSettings settings() {
-        MembershipSettings lan =
-                MembershipSettings.of(Profile.LAN).withPartialView();
+        MembershipSettings lan = MembershipSettings.of(Profile.LAN).withPartialView();
         return NodeNet.settings("c", "n", 1, address(1), null, 1, lan);
     }
 

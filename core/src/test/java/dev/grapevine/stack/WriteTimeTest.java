@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.Profile;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
+import dev.grapevine.swim.MembershipSettings;
 import org.junit.jupiter.api.Test;
 
 class WriteTimeTest {

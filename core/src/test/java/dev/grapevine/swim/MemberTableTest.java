@@ -55,7 +55,8 @@ class MemberTableTest {
         assertThat(table.states(Status.SUSPECT)).hasSize(count(model, Status.SUSPECT));
         assertThat(table.failed()).isEqualTo(count(model, Status.FAILED));
         int digest = 0;
-        for (Member member : model.values()) if (member.status() != Status.LEFT) digest ^= MemberHashes.versionHash(member);
+        for (Member member : model.values())
+            if (member.status() != Status.LEFT) digest ^= MemberHashes.versionHash(member);
         assertThat(table.digest()).isEqualTo(digest);
         Set<Member> rows = new HashSet<>();
         for (int i = 0; i < table.size(); i++) {

@@ -4,7 +4,6 @@ import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.MemberHashes;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.core.CloseReason;
-import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.core.Input;
+import dev.grapevine.internal.DeadlineHeap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;

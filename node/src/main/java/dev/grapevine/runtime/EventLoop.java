@@ -1,10 +1,10 @@
 package dev.grapevine.runtime;
 
-import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.internal.DeadlineHeap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedSelectorException;

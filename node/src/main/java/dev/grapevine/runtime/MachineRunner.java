@@ -2,13 +2,13 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
-import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.core.RejectedException;
+import dev.grapevine.internal.DeadlineHeap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;

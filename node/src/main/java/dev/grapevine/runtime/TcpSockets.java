@@ -2,8 +2,8 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
-import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.core.Input;
+import dev.grapevine.internal.DeadlineHeap;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

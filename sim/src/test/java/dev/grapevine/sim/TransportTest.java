@@ -7,11 +7,11 @@ import static dev.grapevine.transport.engine.Delivery.RELIABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.sim.Partition.Scope;
-import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.engine.TransportSettings;
+import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.engine.Delivery;
+import dev.grapevine.transport.engine.TransportSettings;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;

@@ -2,9 +2,9 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.bitcoin.BitcoinPeer;
+import dev.grapevine.bitcoin.Hash;
 import dev.grapevine.bitcoin.NetworkReport;
 import dev.grapevine.bitcoin.Propagation;
-import dev.grapevine.bitcoin.Hash;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.bitcoin.BitcoinPeer;
+import dev.grapevine.bitcoin.Network;
 import dev.grapevine.bitcoin.NetworkReport;
 import dev.grapevine.bitcoin.NetworkReport.Tip;
-import dev.grapevine.bitcoin.Network;
 import dev.grapevine.core.Address;
 import java.time.Duration;
 import java.time.Instant;

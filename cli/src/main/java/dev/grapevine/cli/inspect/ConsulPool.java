@@ -2,9 +2,9 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
+import dev.grapevine.serf.types.Bytes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.serf.wire.WireCoordinate;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
+import dev.grapevine.serf.wire.WireCoordinate;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

@@ -1,11 +1,11 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.serf.wire.PushPullState;
-import dev.grapevine.serf.wire.SerfMessage;
-import dev.grapevine.serf.wire.TagCodec;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.wire.PushPullState;
+import dev.grapevine.serf.wire.SerfMessage;
+import dev.grapevine.serf.wire.TagCodec;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinPeer;
-import dev.grapevine.bitcoin.NetworkReport;
-import dev.grapevine.bitcoin.NetworkReport.Tip;
-import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.Hash;
 import dev.grapevine.bitcoin.Network;
+import dev.grapevine.bitcoin.NetworkReport;
+import dev.grapevine.bitcoin.NetworkReport.Tip;
 import dev.grapevine.bitcoin.PeerAddress;
+import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.cli.inspect.BitcoinNodes.Discovery;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.core.Address;

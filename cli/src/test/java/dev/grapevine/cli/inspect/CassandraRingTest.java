@@ -3,13 +3,13 @@ package dev.grapevine.cli.inspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cassandra.ApplicationState;
 import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.ConnectFailure;
 import dev.grapevine.cassandra.Endpoint;
+import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.Evidence;
 import dev.grapevine.cassandra.Liveness;
-import dev.grapevine.cassandra.ApplicationState;
-import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.VersionedValue;
 import dev.grapevine.cli.inspect.CassandraJmx.Report;
 import dev.grapevine.cli.inspect.ClusterHealth.Status;

@@ -19,7 +19,7 @@ public final class Vivaldi {
     private static final double EPSILON = 1e-6;
     private static final int ADJUSTMENT_WINDOW = 20;
     private static final long MAX_RTT_NANOS = 10_000_000_000L;
-    
+
     /** The first coordinate of every node. */
     public static final Coordinate ORIGIN = new Coordinate(new double[Coordinate.DIMENSIONS], ERROR_MAX, 0, HEIGHT_MIN);
 

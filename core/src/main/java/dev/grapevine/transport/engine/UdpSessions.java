@@ -138,7 +138,10 @@ final class UdpSessions {
         if (peer == null || peer.generation < member.generation())
             peers.put(
                     member.address(),
-                    new Peer(identity(MemberHashes.nameTag(member), member.generation()), member.generation(), List.of()));
+                    new Peer(
+                            identity(MemberHashes.nameTag(member), member.generation()),
+                            member.generation(),
+                            List.of()));
     }
 
     /**

@@ -106,7 +106,8 @@ final class TransportNet {
         private Node(Member self, @Nullable EncryptionKeys keys, EncryptionMode mode) {
             this.self = self;
             TransportSettings settings = TransportSettings.DEFAULT.withEncryption(mode);
-            var config = new Transport.Config("test", keys, MemberHashes.identityTag(self), settings, TIMEOUT, 0, 60 * SECOND);
+            var config = new Transport.Config(
+                    "test", keys, MemberHashes.identityTag(self), settings, TIMEOUT, 0, 60 * SECOND);
             transport = new Transport(config, self, this);
         }
 

@@ -33,7 +33,13 @@ class UdpSessionsTest {
         Endpoint(Member self) {
             EncryptionKeys keys = EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]);
             var config = new Transport.Config(
-                    "test", keys, MemberHashes.identityTag(self), TransportSettings.DEFAULT, SECOND, 1 << 20, 60 * SECOND);
+                    "test",
+                    keys,
+                    MemberHashes.identityTag(self),
+                    TransportSettings.DEFAULT,
+                    SECOND,
+                    1 << 20,
+                    60 * SECOND);
             context = new TransportContext(config, self, this);
             context.nowNanos = 100 * SECOND;
             sessions = new UdpSessions(context, context.envelope, config.sessionIdleNanos());

@@ -162,8 +162,7 @@ final class BitcoinMachine implements Machine {
                     context.transactions.onDelivered(peer, transaction);
             }
             case Message.FeeFilter(long satoshi) -> {
-                if (satoshi >= 0 && satoshi <= dev.grapevine.bitcoin.Transaction.MAX_MONEY)
-                    peer.feeFilter = satoshi;
+                if (satoshi >= 0 && satoshi <= dev.grapevine.bitcoin.Transaction.MAX_MONEY) peer.feeFilter = satoshi;
             }
             case Message.SendCompact(boolean highBandwidth, long version) -> peer.supportsCompact |= version == 2;
             case Message.CompactBlock compact -> context.compact.onCompactBlock(peer, compact);

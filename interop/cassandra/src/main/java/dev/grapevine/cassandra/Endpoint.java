@@ -4,8 +4,6 @@ import dev.grapevine.core.Address;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * A node as described by the cluster's gossip. String accessors return "" for states that it has not published.

@@ -3,11 +3,8 @@ package dev.grapevine.cassandra;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
-import java.util.List;
 
 /** Maps partition keys to tokens on the ring. */
 public enum Partitioner {

@@ -64,5 +64,4 @@ public sealed interface RedisEvent extends Event {
 
     /** A client published a message on some node. */
     record Published(String from, boolean isSharded, ByteBuffer channel, ByteBuffer message) implements RedisEvent {}
-
-    }
+}

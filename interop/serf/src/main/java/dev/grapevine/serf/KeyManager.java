@@ -1,7 +1,7 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.SerfMessage;
 import java.util.ArrayList;
 import java.util.Base64;

@@ -2,8 +2,8 @@ package dev.grapevine.serf;
 
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
+import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Versions;
 import dev.grapevine.serf.wire.SerfMessage;
 import dev.grapevine.serf.wire.TagCodec;

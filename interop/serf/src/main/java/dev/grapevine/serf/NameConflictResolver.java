@@ -1,11 +1,11 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.serf.types.NodeAddress;
-import dev.grapevine.serf.types.Versions;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.RecordCodec;
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
+import dev.grapevine.serf.types.Versions;
 import dev.grapevine.serf.wire.SerfMessage;
 import java.util.ArrayList;
 import java.util.List;

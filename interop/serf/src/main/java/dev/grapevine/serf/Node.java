@@ -1,10 +1,10 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.membership.Observation;
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.types.Versions;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
+import dev.grapevine.serf.types.Versions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
+import dev.grapevine.serf.types.NodeAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,9 +1,9 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.wire.QueryFilter;
 import dev.grapevine.serf.wire.Re2;
 import dev.grapevine.serf.wire.SerfMessage;

@@ -2,8 +2,8 @@ package dev.grapevine.serf;
 
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package dev.grapevine.serf;
 
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Timings;
-import dev.grapevine.serf.types.Bytes;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

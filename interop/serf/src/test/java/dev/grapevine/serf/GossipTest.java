@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.serf.memberlist.Message;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Versions;
-import dev.grapevine.serf.types.Bytes;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

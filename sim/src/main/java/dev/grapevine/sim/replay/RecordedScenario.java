@@ -1,9 +1,9 @@
 package dev.grapevine.sim.replay;
 
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.sim.internal.Quantile;
 import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.swim.MembershipSettings;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 package dev.grapevine.sim.scenario;
 
 import dev.grapevine.core.GossipMode;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.engine.TransportSettings;

@@ -1,8 +1,8 @@
 package dev.grapevine.sim.scenario;
 
 import dev.grapevine.sim.Host;
-import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.sim.Simulation;
+import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.state.LocalWrite;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;

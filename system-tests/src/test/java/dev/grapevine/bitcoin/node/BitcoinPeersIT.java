@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinStatus;
-import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.Hash;
 import dev.grapevine.bitcoin.Network;
+import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.core.Address;
 import dev.grapevine.system.Prerequisites;
 import java.time.Duration;

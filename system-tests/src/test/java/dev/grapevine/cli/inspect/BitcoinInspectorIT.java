@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.bitcoin.BitcoinCommand;
-import dev.grapevine.bitcoin.node.BitcoinNode;
 import dev.grapevine.bitcoin.Block;
 import dev.grapevine.bitcoin.Header;
 import dev.grapevine.bitcoin.Network;
 import dev.grapevine.bitcoin.Transaction;
+import dev.grapevine.bitcoin.node.BitcoinNode;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.time.Duration;

@@ -4,10 +4,10 @@ import static dev.grapevine.serf.agent.SerfProcess.Kind.OURS;
 import static dev.grapevine.serf.agent.SerfProcess.Kind.REAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcMember;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.system.Ports;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -45,8 +45,8 @@ class DocExampleIT {
         Path source = folder.resolve(name + ".java");
         Files.writeString(
                 source,
-                "import dev.grapevine.serf.types.Bytes;\nimport dev.grapevine.serf.node.SerfNode;\npublic class "
-                        + name + " {\npublic static void main(String... args) throws Exception {\n" + body + "}\n}\n");
+                "import dev.grapevine.serf.types.Bytes;\nimport dev.grapevine.serf.node.SerfNode;\npublic class " + name
+                        + " {\npublic static void main(String... args) throws Exception {\n" + body + "}\n}\n");
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         StringWriter diagnostics = new StringWriter();
         String classes = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));

@@ -2,7 +2,6 @@ package dev.grapevine.serf.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
@@ -10,6 +9,7 @@ import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcFrames;
 import dev.grapevine.serf.rpc.RpcMember;
+import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -4,9 +4,9 @@ import static dev.grapevine.serf.agent.SerfProcess.Kind.OURS;
 import static dev.grapevine.serf.agent.SerfProcess.Kind.REAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.system.Conditions;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.sim.epidemic.Verification;
+import dev.grapevine.sim.internal.Rng;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -1,15 +1,13 @@
 package dev.grapevine.cassandra.engine;
 
+import dev.grapevine.cassandra.ApplicationState;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.CassandraEvent.Down.Cause;
-import dev.grapevine.cassandra.ApplicationState;
-import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.Evidence;
 import dev.grapevine.cassandra.Liveness;
-import dev.grapevine.cassandra.Partitioner;
-import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.cassandra.VersionedValue;
+import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.core.Address;
 import java.util.Collection;
 import java.util.HashSet;
@@ -87,8 +85,7 @@ final class EndpointTable {
             if (entry.getValue().generation() > epochMillis / 1_000 + YEAR_SECONDS
                     || totalChars + entry.getValue().length() > MAX_TOTAL_CHARS) rejected++;
             else if (endpointEntry != null) update(endpointEntry, entry.getValue(), from, isBaseline);
-            else if (entries.size() < MAX_ENDPOINTS)
-                add(entry.getKey(), withImpliedShutdown(entry.getValue()), from);
+            else if (entries.size() < MAX_ENDPOINTS) add(entry.getKey(), withImpliedShutdown(entry.getValue()), from);
             else rejected++;
         }
         return rejected;

@@ -1,10 +1,9 @@
 package dev.grapevine.cassandra.engine;
 
 import dev.grapevine.cassandra.ClusterSnapshot;
-import dev.grapevine.cassandra.Endpoint;
+import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.Liveness;
 import dev.grapevine.cassandra.wire.Digest;
-import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.core.Address;
 import java.util.HashMap;
@@ -46,7 +45,9 @@ final class InferredView {
         states.forEach((address, state) -> known.put(
                 address,
                 new Known(
-                        state.generation(), state.maxVersion(), EndpointTable.withImpliedShutdown(state).statusName())));
+                        state.generation(),
+                        state.maxVersion(),
+                        EndpointTable.withImpliedShutdown(state).statusName())));
         onReply(new Reply(known, true, nowNanos));
     }
 

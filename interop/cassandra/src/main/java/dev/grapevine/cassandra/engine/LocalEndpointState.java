@@ -1,15 +1,15 @@
 package dev.grapevine.cassandra.engine;
 
 import dev.grapevine.cassandra.ApplicationState;
+import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.Liveness;
+import dev.grapevine.cassandra.VersionedValue;
 import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Digest;
-import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.cassandra.wire.Initiate;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
-import dev.grapevine.cassandra.VersionedValue;
 import dev.grapevine.core.Address;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -74,7 +74,9 @@ final class Peer {
 
     /** Returns whether each attempt causes a warning in the node's log. */
     private static boolean isLogged(ConnectFailure failure) {
-        return failure == ConnectFailure.HANDSHAKE_FAILED || failure == ConnectFailure.TLS_REQUIRED || failure == ConnectFailure.CLUSTER_MISMATCH;
+        return failure == ConnectFailure.HANDSHAKE_FAILED
+                || failure == ConnectFailure.TLS_REQUIRED
+                || failure == ConnectFailure.CLUSTER_MISMATCH;
     }
 
     /** Returns whether no connection could be established, so that the node has not noticed the attempt. */

@@ -1,6 +1,5 @@
 package dev.grapevine.cassandra.engine;
 
-import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Liveness;
 import dev.grapevine.core.Address;
 import java.util.ArrayList;
@@ -67,8 +66,7 @@ final class PeerSelector {
         if (contactedCount() >= MAX_INITIAL_CONTACTS) return false;
         for (EndpointEntry entry : table.all()) {
             Peer peer = byIdentity.get(entry.address);
-            if (!entry.state.hasLeft() && (peer == null || !peer.isContacted() && peer.request == null))
-                return true;
+            if (!entry.state.hasLeft() && (peer == null || !peer.isContacted() && peer.request == null)) return true;
         }
         return false;
     }

@@ -1,10 +1,10 @@
 package dev.grapevine.cassandra.node;
 
-import dev.grapevine.cassandra.engine.CassandraCommand;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.ClusterSnapshot;
-import dev.grapevine.cassandra.engine.ObserverMachine;
 import dev.grapevine.cassandra.ObserverSettings;
+import dev.grapevine.cassandra.engine.CassandraCommand;
+import dev.grapevine.cassandra.engine.ObserverMachine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;

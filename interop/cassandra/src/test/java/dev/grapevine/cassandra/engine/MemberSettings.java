@@ -29,7 +29,11 @@ public record MemberSettings(
     /** Returns settings with Cassandra's default threshold and only a status to publish. */
     public static MemberSettings of(String cluster, Address address, List<Address> seeds) {
         return new MemberSettings(
-                cluster, address, seeds, Map.of(ApplicationState.STATUS_WITH_PORT, "NORMAL,0"), ObserverSettings.DEFAULT_PHI_THRESHOLD);
+                cluster,
+                address,
+                seeds,
+                Map.of(ApplicationState.STATUS_WITH_PORT, "NORMAL,0"),
+                ObserverSettings.DEFAULT_PHI_THRESHOLD);
     }
 
     public MemberSettings values(Map<ApplicationState, String> values) {

@@ -2,9 +2,9 @@ package dev.grapevine.cassandra.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.cassandra.ApplicationState;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.CassandraEvent.Down.Cause;
-import dev.grapevine.cassandra.ApplicationState;
 import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.ConnectFailure;
 import dev.grapevine.cassandra.EndpointState;

@@ -2,9 +2,9 @@ package dev.grapevine.cassandra.engine;
 
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.ClusterSnapshot;
+import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.ObserverSettings;
 import dev.grapevine.cassandra.wire.ConnectionType;
-import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.cassandra.wire.Initiate;
 import dev.grapevine.cassandra.wire.Message;

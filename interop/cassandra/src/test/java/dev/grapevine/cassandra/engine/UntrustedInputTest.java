@@ -2,10 +2,11 @@ package dev.grapevine.cassandra.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.cassandra.EndpointState;
+import dev.grapevine.cassandra.VersionedValue;
 import dev.grapevine.cassandra.wire.Accept;
 import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Digest;
-import dev.grapevine.cassandra.EndpointState;
 import dev.grapevine.cassandra.wire.FrameReader;
 import dev.grapevine.cassandra.wire.Framing;
 import dev.grapevine.cassandra.wire.Gossip;
@@ -13,7 +14,6 @@ import dev.grapevine.cassandra.wire.Initiate;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Vectors;
 import dev.grapevine.cassandra.wire.Verb;
-import dev.grapevine.cassandra.VersionedValue;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Input;

@@ -1,12 +1,12 @@
 package dev.grapevine.redis.engine;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.redis.engine.ClusterNode.FailureReport;
 import dev.grapevine.redis.RedisEvent.Kind;
 import dev.grapevine.redis.bus.Flags;
 import dev.grapevine.redis.bus.Message;
 import dev.grapevine.redis.bus.Message.Entry;
 import dev.grapevine.redis.bus.Message.GossipType;
+import dev.grapevine.redis.engine.ClusterNode.FailureReport;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,6 @@ package dev.grapevine.redis.engine;
 
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
-import dev.grapevine.redis.RedisEvent;
 import dev.grapevine.redis.bus.Flags;
 import dev.grapevine.redis.bus.Header;
 import java.util.Map;

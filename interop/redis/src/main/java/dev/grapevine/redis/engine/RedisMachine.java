@@ -182,8 +182,7 @@ public final class RedisMachine implements Machine {
         Map<String, String> reports = new LinkedHashMap<>();
         node.failureReports.forEach((id, report) -> {
             ClusterNode reporter = context.cluster.find(id);
-            if (reporter != null && report.flags() != 0)
-                reports.put(reporter.name(), Flags.status(report.flags()));
+            if (reporter != null && report.flags() != 0) reports.put(reporter.name(), Flags.status(report.flags()));
         });
         return new RedisMember(
                 node.id,

@@ -1,9 +1,9 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.internal.Version;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.serf.types.Bytes;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;

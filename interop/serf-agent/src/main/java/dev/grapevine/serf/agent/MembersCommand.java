@@ -1,10 +1,10 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcMember;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.serf.types.Bytes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.grapevine.serf.agent;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.serf.types.Bytes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

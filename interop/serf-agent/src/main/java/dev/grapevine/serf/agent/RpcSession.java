@@ -1,12 +1,8 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.serf.wire.Re2;
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfMember;
-import dev.grapevine.serf.wire.WireCoordinate;
-import dev.grapevine.serf.types.Versions;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
@@ -16,6 +12,10 @@ import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcFrames;
 import dev.grapevine.serf.rpc.RpcMember;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.Versions;
+import dev.grapevine.serf.wire.Re2;
+import dev.grapevine.serf.wire.WireCoordinate;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;

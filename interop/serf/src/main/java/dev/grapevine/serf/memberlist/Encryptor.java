@@ -1,7 +1,7 @@
 package dev.grapevine.serf.memberlist;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
+import dev.grapevine.serf.types.Bytes;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

@@ -1,10 +1,10 @@
 package dev.grapevine.serf.memberlist;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.msgpack.Signed;
+import dev.grapevine.serf.types.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -1,9 +1,9 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.wire.WireCoordinate;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Signed;
 import dev.grapevine.serf.msgpack.Unsigned;
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.wire.WireCoordinate;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

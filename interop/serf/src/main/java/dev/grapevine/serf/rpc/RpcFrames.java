@@ -1,10 +1,10 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.msgpack.Unsigned;
+import dev.grapevine.serf.types.Bytes;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

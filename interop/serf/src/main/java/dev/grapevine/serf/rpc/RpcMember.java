@@ -1,7 +1,7 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Unsigned;
+import dev.grapevine.serf.types.Bytes;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Signed;
 import dev.grapevine.serf.msgpack.Unsigned;
+import dev.grapevine.serf.types.Bytes;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.grapevine.serf.wire;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MaxEntries;
+import dev.grapevine.serf.types.Bytes;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

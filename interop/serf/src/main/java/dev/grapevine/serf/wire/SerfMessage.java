@@ -1,6 +1,5 @@
 package dev.grapevine.serf.wire;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
@@ -8,6 +7,7 @@ import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.msgpack.Signed;
 import dev.grapevine.serf.msgpack.Unsigned;
+import dev.grapevine.serf.types.Bytes;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.grapevine.serf.fuzz;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import dev.grapevine.serf.wire.SerfMessage;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.wire.SerfMessage;
 
 /** Fuzzes Serf's message decoder: input is either rejected or survives a round trip. */
 class MessageFuzzTest {

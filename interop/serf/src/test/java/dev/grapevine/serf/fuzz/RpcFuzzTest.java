@@ -1,7 +1,6 @@
 package dev.grapevine.serf.fuzz;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
@@ -10,6 +9,7 @@ import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcFrames;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.serf.types.Bytes;
 
 /** Fuzzes the RPC request decoder: input is either rejected or survives a round trip. */
 class RpcFuzzTest {

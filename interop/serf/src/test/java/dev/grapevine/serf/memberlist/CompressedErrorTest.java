@@ -2,9 +2,9 @@ package dev.grapevine.serf.memberlist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
+import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
