@@ -2,7 +2,7 @@
 module dev.grapevine.bitcoin {
     requires static transitive org.jspecify;
     requires transitive dev.grapevine.core;
-    requires dev.grapevine;
+    requires transitive dev.grapevine;
 
     exports dev.grapevine.bitcoin;
     exports dev.grapevine.bitcoin.node;

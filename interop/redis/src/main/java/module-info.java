@@ -2,7 +2,7 @@
 module dev.grapevine.redis {
     requires static transitive org.jspecify;
     requires transitive dev.grapevine.core;
-    requires dev.grapevine;
+    requires transitive dev.grapevine;
     requires org.slf4j;
 
     exports dev.grapevine.redis;

@@ -2,7 +2,7 @@
 module dev.grapevine.serf {
     requires static transitive org.jspecify;
     requires transitive dev.grapevine.core;
-    requires dev.grapevine;
+    requires transitive dev.grapevine;
     requires com.google.re2j;
 
     exports dev.grapevine.serf;

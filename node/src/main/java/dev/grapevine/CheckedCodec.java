@@ -1,14 +1,17 @@
 package dev.grapevine;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An application's codec, bound to one collection so that its errors say what they are about.
+ * An application's codec, bound to one collection so that its errors say what they are about. The {@code key} of its
+ * methods is null for a value that has none.
  *
  * @param kind such as {@code map}
  */
@@ -17,8 +20,20 @@ record CheckedCodec<T>(Codec<T> codec, String kind, String name, DecodingFailure
         Objects.requireNonNull(codec, "codec must not be null");
     }
 
-    /** @throws IllegalArgumentException if the codec fails */
-    byte[] encode(String key, T value) {
+    boolean isBytes() {
+        return codec == Codec.BYTES;
+    }
+
+    boolean isString() {
+        return codec == Codec.STRING;
+    }
+
+    /**
+     * Returns bytes that may belong to the application, so whoever keeps them must copy them.
+     *
+     * @throws IllegalArgumentException if the codec fails
+     */
+    byte[] encode(@Nullable String key, T value) {
         Objects.requireNonNull(value, "value must not be null");
         try {
             return Objects.requireNonNull(codec.encode(value), "the codec returned null");
@@ -28,8 +43,9 @@ record CheckedCodec<T>(Codec<T> codec, String kind, String name, DecodingFailure
     }
 
     /** Like {@link #encode}, but also rejects a value that nobody could read, since it would stay in every replica. */
-    byte[] encodeForStorage(String key, T value) {
+    byte[] encodeForStorage(@Nullable String key, T value) {
         byte[] bytes = encode(key, value);
+        if (isBytes() || isString() || codec == Codec.LONG) return bytes;
         try {
             decodeNonNull(bytes.clone());
         } catch (IOException | RuntimeException e) {
@@ -45,25 +61,48 @@ record CheckedCodec<T>(Codec<T> codec, String kind, String name, DecodingFailure
         return encoded;
     }
 
-    private IllegalArgumentException rejection(String action, String key, Exception cause) {
+    private IllegalArgumentException rejection(String action, @Nullable String key, Exception cause) {
         return new IllegalArgumentException(
                 "the codec of " + kind + " \"" + name + "\" cannot " + action
-                        + (key.isEmpty() ? "" : " of key \"" + key + "\"") + ": " + cause,
+                        + (key == null ? "" : " of key \"" + key + "\"") + ": " + cause,
                 cause);
     }
 
-    /** @throws DecodingException after reporting it */
-    T decode(byte[] bytes, String key, Supplier<String> origin) {
+    /**
+     * Decodes bytes that the codec may keep.
+     *
+     * @param origin gives the member that wrote them; null if it is unknown
+     * @throws DecodingException after reporting it
+     */
+    T decode(byte[] bytes, @Nullable String key, Supplier<@Nullable String> origin) {
         try {
             return decodeNonNull(bytes);
         } catch (IOException
                 | RuntimeException
                 | StackOverflowError
                 | LinkageError e) { // deep nesting; a missing class
-            DecodingException failure = new DecodingException(kind, name, key, origin.get(), e);
-            failures.report(failure);
-            throw failure;
+            throw report(key, origin.get(), e);
         }
+    }
+
+    /** Decodes a topic message, which is part of a batch that others read too. Returns null after reporting a failure. */
+    @SuppressWarnings("unchecked") // T is String
+    @Nullable
+    T decodeMessage(byte[] batch, int offset, int length, long sequence, String origin) {
+        try {
+            return codec instanceof Utf8Codec text
+                    ? (T) text.decode(batch, offset, length)
+                    : decodeNonNull(Arrays.copyOfRange(batch, offset, offset + length));
+        } catch (IOException | RuntimeException | StackOverflowError | LinkageError e) {
+            report(Long.toString(sequence), origin, e);
+            return null;
+        }
+    }
+
+    private DecodingException report(@Nullable String key, @Nullable String origin, Throwable cause) {
+        DecodingException failure = new DecodingException(kind, name, key, origin, cause);
+        failures.report(failure);
+        return failure;
     }
 
     private T decodeNonNull(byte[] bytes) throws IOException {

@@ -1,17 +1,13 @@
 package dev.grapevine;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * Converts the values of a typed map, set, topic or RPC method to bytes and back. Only the bytes travel, so no class is
- * ever chosen by a peer. The module {@code grapevine-jackson} has a codec for records.
+ * Converts the values of a map, set, topic, RPC method or query to bytes and back. Only the bytes travel, so no class is
+ * ever chosen by a peer, and one name may be opened with different codecs. The module {@code grapevine-jackson} has a codec for records.
  *
  * <p>Implementations must be thread-safe, must treat the bytes as untrusted, and should accept those of the previous and
  * the next version of the application. They never run on the event loop.
@@ -20,31 +16,17 @@ import java.util.function.Function;
  */
 public interface Codec<T> {
     /** UTF-8. Rejects malformed bytes and unpaired surrogates instead of replacing them. */
-    Codec<String> STRING = new Codec<>() {
-        @Override
-        public byte[] encode(String value) throws CharacterCodingException {
-            ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(value));
-            return Arrays.copyOf(encoded.array(), encoded.limit());
-        }
-
-        @Override
-        public String decode(byte[] bytes) throws CharacterCodingException {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-        }
-    };
+    Codec<String> STRING = new Utf8Codec();
 
     /** The bytes themselves. */
-    Codec<byte[]> BYTES = of(byte[]::clone, bytes -> bytes);
+    Codec<byte[]> BYTES = of(bytes -> bytes, bytes -> bytes);
 
     /** Decimal digits in ASCII, so that the value can also be read and written as a string or as JSON. */
     Codec<Long> LONG = of(
             value -> value.toString().getBytes(StandardCharsets.US_ASCII),
             bytes -> Long.valueOf(new String(bytes, StandardCharsets.US_ASCII)));
 
-    /** Returns the bytes of a value. */
+    /** Returns the bytes of a value. The node copies what it keeps of them. */
     byte[] encode(T value) throws IOException;
 
     /**

@@ -1,5 +1,8 @@
 package dev.grapevine;
 
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A {@link Codec} rejected a value, typically one from another version of the application. The cause is the codec's
  * exception. The value is still stored and replicated; see {@link Grapevine#onDecodingFailure}.
@@ -8,34 +11,34 @@ public final class DecodingException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final String collection;
-    private final String key;
-    private final String origin;
+    private final @Nullable String key;
+    private final @Nullable String origin;
 
-    DecodingException(String kind, String collection, String key, String origin, Throwable cause) {
+    DecodingException(String kind, String collection, @Nullable String key, @Nullable String origin, Throwable cause) {
         super(
-                "cannot decode " + (key.isEmpty() ? "a value" : "key \"" + key + "\"") + " of " + kind + " \""
-                        + collection + "\" from " + origin + ": " + cause,
+                "cannot decode " + (key == null ? "a value" : "key \"" + key + "\"") + " of " + kind + " \""
+                        + collection + "\" from " + (origin == null ? "an unknown member" : origin) + ": " + cause,
                 cause);
         this.collection = collection;
         this.key = key;
         this.origin = origin;
     }
 
-    /** Returns the name of the map, set, topic or RPC method; for node state, of the node that owns it. */
+    /** Returns the name of the map, set, topic, RPC method or query; for node state, of the node that owns it. */
     public String collection() {
         return collection;
     }
 
-    /** Returns the key or set element; the sequence number of a message; the ring key of an RPC, or else empty. */
-    public String key() {
-        return key;
+    /** Returns the key or set element, the sequence number of a message, or the ring key of an RPC; otherwise empty. */
+    public Optional<String> key() {
+        return Optional.ofNullable(key);
     }
 
     /**
-     * Returns the name of the member that wrote or sent the value. Shared entries keep only a hash of it, so once that
-     * member has restarted or been reaped, this is {@code "process "} and the hash.
+     * Returns the name of the member that wrote or sent the value. Shared entries keep only a hash of it, so this is empty
+     * once that member has restarted or been reaped, or the entry has been deleted.
      */
-    public String origin() {
-        return origin;
+    public Optional<String> origin() {
+        return Optional.ofNullable(origin);
     }
 }

@@ -56,17 +56,17 @@ final class DecodingFailures {
         return count.get();
     }
 
-    /** Returns the name of the member that wrote the visible value of a shared entry. */
+    /** Returns the name of the member that wrote the visible value of a shared entry; null if it is unknown. */
+    @Nullable
     String writerOf(@Nullable Entry entry) {
-        return entry == null || !entry.hasValue()
-                ? "a write that has since been deleted"
-                : nameOf(entry.latest().origin());
+        return entry == null || !entry.hasValue() ? null : nameOf(entry.latest().origin());
     }
 
-    /** Returns the name of the member behind the origin of a shared entry. */
+    /** Returns the name of the member behind the origin of a shared entry; null if it has restarted or been reaped. */
+    @Nullable
     String nameOf(Origin origin) {
         for (Member member : members.get())
             if (new Origin(member.name(), member.generation(), true).equals(origin)) return member.name();
-        return "process " + origin;
+        return null;
     }
 }

@@ -23,6 +23,7 @@ import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.SyncCommand;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.topic.PublisherId;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.EncryptionKeys;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -76,6 +78,7 @@ public final class Grapevine implements AutoCloseable {
     private final NodeResources resources;
     private final ListenerRegistry listeners;
     private final TopicRegistry topics;
+    private final OpenTopics openTopics = new OpenTopics();
     private final ReplicatedState state;
     private final Rpc rpc;
     private final DecodingFailures decodingFailures;
@@ -362,8 +365,10 @@ public final class Grapevine implements AutoCloseable {
      * Returns the member's suspicion level (phi), if {@link Builder#phiAccrual} is enabled. Higher means more likely to
      * have failed: at 1, one in ten acks from a live member takes this long; at 8, one in 100 million. It is 0 while no
      * ack is outstanding. Each member is monitored by three peers, so the value is only meaningful on those.
+     *
+     * @return empty if the member is unknown, or this node keeps no such statistics of it
      */
-    public double phi(String member) {
+    public OptionalDouble phi(String member) {
         return driver.read(() -> machine.membership().phi(member));
     }
 
@@ -373,7 +378,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /** Adds a listener for all protocol events. Intended for tools: most event types are not public API. */
-    public Subscription listen(Consumer<? super Event> listener) {
+    public Subscription onEvent(Consumer<? super Event> listener) {
         return listeners.add("all events", event -> !(event instanceof ListenerRegistry.InternalEvent), listener);
     }
 
@@ -445,7 +450,7 @@ public final class Grapevine implements AutoCloseable {
      * Leaves the cluster gracefully: hands off this node's ring keys, waits up to {@link Builder#drainTimeout} until
      * other members hold the writes, reliable topic messages and rumors that it has acknowledged, and announces the
      * leave. From the drain on, new ones are rejected. The node sends nothing afterwards, but still needs {@link #close}.
-     * Idempotent, also after {@code close}. The hand-off waits for ring listeners and {@link Rpc#requestOwner} handlers,
+     * Idempotent, also after {@code close}. The hand-off waits for ring listeners and {@link RpcMethod#requestOwner} handlers,
      * so these must not wait for the future.
      *
      * @return what could not be handed over, once the announcement has been gossiped
@@ -459,17 +464,32 @@ public final class Grapevine implements AutoCloseable {
         return new Aggregate(name, driver, listeners);
     }
 
-    /**
-     * Returns a pub/sub topic. By default lost messages are retransmitted for one minute; see the topic's {@code with}
-     * methods.
-     */
-    public Topic topic(String name) {
-        return new Topic(listeners, topics, name);
+    /** Like {@link #topic(String, Codec, TopicOptions)}, with {@link TopicOptions#DEFAULT}. */
+    public <T> Topic<T> topic(String name, Codec<T> codec) {
+        return topic(name, codec, TopicOptions.DEFAULT);
     }
 
-    /** Returns the topic with this name, with a codec for its messages. */
-    public <T> TypedTopic<T> topic(String name, Codec<T> codec) {
-        return new TypedTopic<>(topic(name), new CheckedCodec<>(codec, "topic", name, decodingFailures));
+    /**
+     * Opens a pub/sub topic. It may be opened again, with any codec but only with equal options. A node that has more than
+     * 1,024 topics forgets the options of those to which no {@link Topic} or listener refers any longer.
+     *
+     * @param name 1 to 128 bytes of UTF-8
+     * @throws IllegalStateException if this node has opened it with other options
+     */
+    public <T> Topic<T> topic(String name, Codec<T> codec, TopicOptions options) {
+        Objects.requireNonNull(options, "options must not be null");
+        CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", name, decodingFailures);
+        return new Topic<>(listeners, topics, openTopics.open(name, options), options, checked);
+    }
+
+    /**
+     * Like {@link Topic#onMessage}, but does not open the topic. It is for frameworks, which cannot know the options that the
+     * application opens the topic with.
+     */
+    public <T> Subscription onMessage(String topic, Codec<T> codec, Consumer<? super Topic.Message<T>> listener) {
+        PublisherId id = OpenTopics.idOf(topic, TopicOptions.DEFAULT);
+        CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", topic, decodingFailures);
+        return new Topic<>(listeners, topics, id, TopicOptions.DEFAULT, checked).onMessage(listener);
     }
 
     /**
@@ -480,39 +500,34 @@ public final class Grapevine implements AutoCloseable {
         return decodingFailures.listen(listener);
     }
 
-    /**
-     * Returns a scatter-gather query to all members. Use the methods of {@link Query} to add a payload or a tag filter,
-     * and to send it.
-     */
-    public Query query(String name) {
-        return new Query(driver, name, new byte[0], Map.of(), Duration.ZERO);
+    /** Returns the scatter-gather query with this name, to respond to it or to send it to all members. */
+    public <Q, R> Query<Q, R> query(String name, Codec<Q> requests, Codec<R> responses) {
+        return new Query<>(
+                driver,
+                listeners,
+                name,
+                new CheckedCodec<>(requests, "query", name, decodingFailures),
+                new CheckedCodec<>(responses, "query response", name, decodingFailures));
+    }
+
+    /** Like {@link #ring(String, RingOptions)}, with {@link RingOptions#DEFAULT}: the ring is not exclusive. */
+    public Ring ring(String name) {
+        return ring(name, RingOptions.DEFAULT);
     }
 
     /**
-     * Returns the ring with this name, which shards keys across the members. The first call opens it, and from then on this node takes part in it. To only send requests to its owners, use {@link Rpc#requestOwner} without opening it.
+     * Returns the ring with this name, which shards keys across the members. The first call opens it, and from then on this
+     * node takes part in it. To only send requests to its owners, use {@link RpcMethod#requestOwner} without opening it.
      *
-     * @throws IllegalStateException with a {@link Builder#partialView}, since a ring needs the full member list, or if 64 rings are open
+     * @throws IllegalStateException if this node has opened it with other options, if 64 rings are open, or with a {@link
+     *     Builder#partialView}, since a ring needs the full member list
      */
-    public Ring ring(String name) {
+    public Ring ring(String name, RingOptions options) {
+        Objects.requireNonNull(options, "options must not be null");
         if (name.isEmpty()) throw new IllegalArgumentException("ring name must not be empty");
         if (machine.membership().hasPartialView())
             throw new IllegalStateException("rings need the full member list and cannot be used with partialView");
-        return rings.open(name);
-    }
-
-    /** Adds a listener for queries with this name. */
-    public Subscription onQuery(String name, Consumer<? super Query.Request> listener) {
-        return onQuery(name, listener, count -> {});
-    }
-
-    /** Like {@link #onQuery(String, Consumer)}; {@code onLost} gets the number of queries that its full queue dropped. */
-    public Subscription onQuery(String name, Consumer<? super Query.Request> listener, LongConsumer onLost) {
-        return Query.listen(listeners, driver, name::equals, listener, onLost);
-    }
-
-    /** Adds a listener for all queries. */
-    public Subscription onQuery(Consumer<? super Query.Request> listener) {
-        return Query.listen(listeners, driver, name -> true, listener, count -> {});
+        return rings.open(name, options);
     }
 
     /**
@@ -591,7 +606,7 @@ public final class Grapevine implements AutoCloseable {
      * most {@link Builder#drainTimeout} and four seconds, plus up to a minute while {@link Ring#onRevoked} listeners are
      * running. What could not be handed over is logged. Events published earlier are still delivered. Concurrent callers block too.
      *
-     * <p>When called from a ring listener or a {@link Rpc#requestOwner} handler, it returns immediately and the node
+     * <p>When called from a ring listener or a {@link RpcMethod#requestOwner} handler, it returns immediately and the node
      * closes in the background, because the hand-off waits for that code.
      */
     @Override

@@ -4,7 +4,7 @@ import dev.grapevine.core.Event;
 import java.util.List;
 
 /**
- * What a node could not hand over before it left. Also published to {@link Grapevine#listen} unless it {@link
+ * What a node could not hand over before it left. Also published to {@link Grapevine#onEvent} unless it {@link
  * #isDrained}.
  *
  * @param unconfirmed descriptions, for people, of the acknowledged writes, topic messages and rumors that no staying

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /** The subscriptions of a node. Each has its own {@link Queue}, so none delays another. Thread-safe. */
 final class ListenerRegistry {
-    /** An event that this library makes for its typed listeners. {@link Grapevine#listen} does not see it. */
+    /** An event that this library makes for its typed listeners. {@link Grapevine#onEvent} does not see it. */
     interface InternalEvent extends Event {}
 
     /** The bounded queue of one listener, which it calls in order and one event at a time. */

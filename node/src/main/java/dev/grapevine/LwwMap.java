@@ -3,65 +3,70 @@ package dev.grapevine;
 import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated last-writer-wins (LWW) map, a CRDT that any node may write. Conflicts between concurrent writes and
  * deletes are resolved by hybrid logical clock. A delete leaves a tombstone, so it also wins against older writes from
  * members that were partitioned. Tombstones are garbage-collected once all members have been live for ten minutes, or
- * beyond 100,000 tombstones.
+ * beyond 100,000 tombstones. Thread-safe.
  * <pre>{@code
- * node.state().lwwMap("config").put("mode", "blue");
+ * node.state().lwwMap("config", Codec.STRING).put("mode", "blue");
  * }</pre>
+ *
+ * @param <V> the type of the values
  */
-public final class LwwMap {
+public final class LwwMap<V> {
     /**
      * A changed entry.
      *
-     * @param bytes null if it was deleted or has expired
+     * @param value null if it was deleted or has expired
      * @param expired whether its time to live has ended
      */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    public record Change(String key, byte @Nullable [] bytes, boolean expired) {
-        /** Returns the value decoded as UTF-8; null if the key was deleted. */
-        public @Nullable String asString() {
-            return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
-        }
-    }
+    public record Change<V>(String key, @Nullable V value, boolean expired) {}
 
     private final Replica replica;
     private final String namespace;
     private final Function<String, Optional<byte[]>> reader;
+    private final CheckedCodec<V> codec;
 
-    LwwMap(Replica replica, String name) {
+    LwwMap(Replica replica, String name, CheckedCodec<V> codec) {
         this.replica = replica;
         this.namespace = Namespaces.lwwMap(name);
         this.reader = replica.reader("", namespace);
+        this.codec = codec;
     }
 
-    /** Returns the value of a key from the local replica. */
-    public Optional<byte[]> get(String key) {
-        return reader.apply(key);
+    /**
+     * Returns the value of a key from the local replica.
+     *
+     * @throws DecodingException if the codec rejects it
+     */
+    public Optional<V> get(String key) {
+        return reader.apply(key)
+                .map(bytes -> decode(key, bytes, () -> replica.store().get(StateKey.shared(namespace, key))));
     }
 
-    /** Returns the value of a key, decoded as UTF-8. */
-    public Optional<String> getString(String key) {
-        return get(key).map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+    private V decode(String key, byte[] bytes, Supplier<@Nullable Entry> source) {
+        return codec.decode(bytes, key, () -> codec.failures().writerOf(source.get()));
     }
 
-    /** Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. */
+    /**
+     * Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. It includes those whose
+     * values cannot be decoded.
+     */
     public Set<String> keys() {
-        return replica.names(namespace);
+        return keys("");
     }
 
     /** Like {@link #keys()}, but copies and sorts only the keys with this prefix. It still visits all keys. */
@@ -70,18 +75,22 @@ public final class LwwMap {
     }
 
     /**
+     * Returns a live, read-only view. It omits keys that cannot be decoded, and is {@linkplain ReplicatedState weakly
+     * consistent}. A lookup decodes one value; {@code size} and iteration decode all, in the order of their keys.
+     */
+    public Map<String, V> asMap() {
+        return MapView.of(this::keys, this::get);
+    }
+
+    /**
      * Sets the value of a key.
      *
      * @return completes when the write is applied locally, which waits while other members cannot keep up; fails if a limit
      *     is exceeded, such as that of the memory for waiting writes
+     * @throws IllegalArgumentException if the codec cannot encode the value, or cannot decode the result
      */
-    public CompletableFuture<WriteResult> put(String key, byte[] value) {
-        return write(key, value);
-    }
-
-    /** Sets the value of a key to a UTF-8 string. */
-    public CompletableFuture<WriteResult> put(String key, String value) {
-        return write(key, value.getBytes(StandardCharsets.UTF_8));
+    public CompletableFuture<WriteResult> put(String key, V value) {
+        return write(key, codec.encodeForStorage(key, value));
     }
 
     /**
@@ -91,13 +100,19 @@ public final class LwwMap {
      * @param timeToLive from when the write is applied, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
-    public CompletableFuture<WriteResult> put(String key, byte[] value, Duration timeToLive) {
-        return replica.write(() -> StateKey.shared(namespace, key), value, null, true, timeToLive);
+    public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
+        return replica.write(
+                () -> StateKey.shared(namespace, key), codec.encodeForStorage(key, value), null, true, timeToLive);
     }
 
-    /** Like {@link #put(String, byte[], Duration)}, for a UTF-8 string. */
-    public CompletableFuture<WriteResult> put(String key, String value, Duration timeToLive) {
-        return put(key, value.getBytes(StandardCharsets.UTF_8), timeToLive);
+    /**
+     * Sets several keys. This is no transaction: members may see some of the writes before the others. If the codec rejects
+     * a value, nothing is written.
+     *
+     * @return the last write, whose replication implies that of the others; fails if any of them does
+     */
+    public CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values) {
+        return replica.writeAll(codec.encodeForStorage(values), this::write);
     }
 
     /**
@@ -112,38 +127,35 @@ public final class LwwMap {
     }
 
     /**
-     * Adds a listener for changes of keys with this prefix; an empty one matches all keys. If it falls behind, it skips
-     * intermediate values and gets the latest value of each key.
+     * Adds a listener for changes. If it falls behind, it skips intermediate values and gets the latest value of each key. A
+     * value that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
      */
-    public Subscription listen(String prefix, Consumer<? super Change> listener) {
+    public Subscription onChange(Consumer<? super Change<V>> listener) {
+        return listen(key -> true, listener);
+    }
+
+    /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
+    public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
         Objects.requireNonNull(prefix, "prefix must not be null");
         return listen(key -> key.startsWith(prefix), listener);
     }
 
-    /** Adds a listener for one key. */
-    public Subscription listenToKey(String key, Consumer<? super Change> listener) {
+    /** Like {@link #onChange(Consumer)}, for one key. */
+    public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
         return listen(key::equals, listener);
     }
 
-    private Subscription listen(Predicate<String> keys, Consumer<? super Change> listener) {
-        return listenToEntries(keys, (change, entry) -> listener.accept(change));
-    }
-
-    @Nullable
-    Entry entry(String name) {
-        return replica.store().get(StateKey.shared(namespace, name));
-    }
-
-    Subscription listenToEntries(Predicate<String> keys, BiConsumer<Change, Entry> listener) {
+    private Subscription listen(Predicate<String> keys, Consumer<? super Change<V>> listener) {
         return replica.listen(namespace, keys, change -> {
             if (!isSame(change.before(), change.after()))
-                listener.accept(
-                        new Change(
-                                change.key().name(),
-                                change.after().latestValue(),
-                                change.after().hasExpired()),
-                        change.after());
+                CheckedCodec.skippingFailure(() -> changeOf(change.key().name(), change.after()))
+                        .ifPresent(listener);
         });
+    }
+
+    private Change<V> changeOf(String key, Entry entry) {
+        byte[] bytes = entry.latestValue();
+        return new Change<>(key, bytes == null ? null : decode(key, bytes, () -> entry), entry.hasExpired());
     }
 
     /** A concurrent write that loses the conflict changes the entry, but not its visible value. */

@@ -2,15 +2,15 @@ package dev.grapevine;
 
 import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
-import dev.grapevine.state.Origin;
 import dev.grapevine.state.Sibling;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.VersionVector;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -19,43 +19,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated multi-value map, a CRDT that any node may write. As in Dynamo and Riak, concurrent writes are kept as
- * siblings, and a write supersedes exactly the siblings in its causal context (dotted version vectors).
+ * siblings, and a write supersedes exactly the siblings in its causal context (dotted version vectors). Thread-safe.
  * <pre>{@code
- * MultiValueMap carts = node.state().multiValueMap("carts");
- * MultiValueMap.Read cart = carts.get("alice");
+ * MultiValueMap<String> carts = node.state().multiValueMap("carts", Codec.STRING);
+ * MultiValueMap.Read<String> cart = carts.get("alice");
  * carts.put("alice", merge(cart.values()), cart);
  * }</pre>
+ *
+ * @param <V> the type of the values
  */
-public final class MultiValueMap {
+public final class MultiValueMap<V> {
     /** The siblings of a key together with their causal context. Pass it to the write that is based on it. */
-    public static final class Read {
-        private final List<byte[]> values = new ArrayList<>();
-        private final List<Origin> origins = new ArrayList<>();
+    public static final class Read<V> {
+        private final List<V> values;
         private final VersionVector context;
 
-        private Read(@Nullable Entry entry) {
-            context = entry == null ? VersionVector.EMPTY : entry.context();
-            if (entry != null)
-                for (Sibling sibling : entry.liveSiblings()) {
-                    values.add(sibling.value().bytes().clone());
-                    origins.add(sibling.origin());
-                }
-        }
-
-        Origin originOf(int index) {
-            return origins.get(index);
+        private Read(List<V> values, VersionVector context) {
+            this.values = List.copyOf(values);
+            this.context = context;
         }
 
         /** Returns the values: none if the key is absent, several after concurrent writes. */
-        public List<byte[]> values() {
-            return List.copyOf(values);
-        }
-
-        /** Returns the values decoded as UTF-8. */
-        public List<String> asStrings() {
-            return values.stream()
-                    .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
-                    .toList();
+        public List<V> values() {
+            return values;
         }
 
         /** Returns whether there are conflicting values to merge. */
@@ -65,49 +51,74 @@ public final class MultiValueMap {
 
         @Override
         public String toString() {
-            return asStrings().toString();
+            return values.toString();
         }
     }
 
     /** A changed key and its current siblings. */
-    public record Change(String key, Read current) {}
+    public record Change<V>(String key, Read<V> current) {}
 
     private final Replica replica;
     private final String namespace;
+    private final CheckedCodec<V> codec;
 
-    MultiValueMap(Replica replica, String name) {
+    MultiValueMap(Replica replica, String name, CheckedCodec<V> codec) {
         this.replica = replica;
         this.namespace = Namespaces.multiValueMap(name);
+        this.codec = codec;
     }
 
-    /** Returns the siblings of a key from the local replica. */
-    public Read get(String key) {
-        return new Read(replica.store().get(StateKey.shared(namespace, key)));
+    /**
+     * Returns the siblings of a key from the local replica.
+     *
+     * @throws DecodingException if the codec rejects any of them, since a merge of the others would lose it
+     */
+    public Read<V> get(String key) {
+        return read(key, replica.store().get(StateKey.shared(namespace, key)));
     }
 
-    /** Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. */
+    private Read<V> read(String key, @Nullable Entry entry) {
+        if (entry == null) return new Read<>(List.of(), VersionVector.EMPTY);
+        List<V> values = new ArrayList<>();
+        for (Sibling sibling : entry.liveSiblings())
+            values.add(codec.decode(
+                    sibling.value().bytes().clone(), key, () -> codec.failures().nameOf(sibling.origin())));
+        return new Read<>(values, entry.context());
+    }
+
+    /**
+     * Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. It includes those whose
+     * values cannot be decoded.
+     */
     public Set<String> keys() {
-        return replica.names(namespace);
+        return keys("");
     }
 
-    /** Sets a key, superseding all siblings on the local replica. */
-    public CompletableFuture<WriteResult> put(String key, byte[] value) {
-        return write(key, value, null);
+    /** Like {@link #keys()}, but copies and sorts only the keys with this prefix. It still visits all keys. */
+    public Set<String> keys(String prefix) {
+        return replica.names(namespace, prefix);
     }
 
-    /** Sets a key to a UTF-8 string, superseding all siblings on the local replica. */
-    public CompletableFuture<WriteResult> put(String key, String value) {
-        return write(key, value.getBytes(StandardCharsets.UTF_8), null);
+    /**
+     * Returns a live, read-only view of each key's siblings. It omits keys that cannot be decoded, and is {@linkplain
+     * ReplicatedState weakly consistent}. A lookup decodes one key; {@code size} and iteration decode all, in their order.
+     */
+    public Map<String, List<V>> asMap() {
+        return MapView.of(this::keys, key -> Optional.of(get(key).values()).filter(values -> !values.isEmpty()));
+    }
+
+    /**
+     * Sets a key, superseding all siblings on the local replica.
+     *
+     * @throws IllegalArgumentException if the codec cannot encode the value, or cannot decode the result
+     */
+    public CompletableFuture<WriteResult> put(String key, V value) {
+        return write(key, codec.encodeForStorage(key, value), null);
     }
 
     /** Sets a key, superseding exactly the siblings in {@code context}. Concurrent values remain. */
-    public CompletableFuture<WriteResult> put(String key, byte[] value, Read context) {
-        return write(key, value, context);
-    }
-
-    /** Sets a key to a UTF-8 string, superseding exactly the siblings in {@code context}. */
-    public CompletableFuture<WriteResult> put(String key, String value, Read context) {
-        return write(key, value.getBytes(StandardCharsets.UTF_8), context);
+    public CompletableFuture<WriteResult> put(String key, V value, Read<V> context) {
+        return write(key, codec.encodeForStorage(key, value), context.context);
     }
 
     /**
@@ -117,23 +128,23 @@ public final class MultiValueMap {
      * @param timeToLive from when the write is applied, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
-    public CompletableFuture<WriteResult> put(String key, byte[] value, Duration timeToLive) {
-        return replica.write(() -> StateKey.shared(namespace, key), value, null, false, timeToLive);
+    public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
+        return writeExpiring(key, value, null, timeToLive);
     }
 
-    /** Like {@link #put(String, byte[], Duration)}, for a UTF-8 string. */
-    public CompletableFuture<WriteResult> put(String key, String value, Duration timeToLive) {
-        return put(key, value.getBytes(StandardCharsets.UTF_8), timeToLive);
+    /** Like {@link #put(String, Object, Duration)}, but supersedes exactly the siblings in {@code context}. */
+    public CompletableFuture<WriteResult> put(String key, V value, Read<V> context, Duration timeToLive) {
+        return writeExpiring(key, value, context.context, timeToLive);
     }
 
-    /** Like {@link #put(String, byte[], Duration)}, but supersedes exactly the siblings in {@code context}. */
-    public CompletableFuture<WriteResult> put(String key, byte[] value, Read context, Duration timeToLive) {
-        return replica.write(() -> StateKey.shared(namespace, key), value, context.context, false, timeToLive);
-    }
-
-    /** Like {@link #put(String, byte[], Read, Duration)}, for a UTF-8 string. */
-    public CompletableFuture<WriteResult> put(String key, String value, Read context, Duration timeToLive) {
-        return put(key, value.getBytes(StandardCharsets.UTF_8), context, timeToLive);
+    /**
+     * Sets several keys. This is no transaction: members may see some of the writes before the others. If the codec rejects
+     * a value, nothing is written.
+     *
+     * @return the last write, whose replication implies that of the others; fails if any of them does
+     */
+    public CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values) {
+        return replica.writeAll(codec.encodeForStorage(values), (key, bytes) -> write(key, bytes, null));
     }
 
     /** Deletes all siblings on the local replica. A concurrent write survives. */
@@ -142,33 +153,44 @@ public final class MultiValueMap {
     }
 
     /** Deletes exactly the siblings in {@code context}. */
-    public CompletableFuture<WriteResult> remove(String key, Read context) {
-        return write(key, null, context);
+    public CompletableFuture<WriteResult> remove(String key, Read<V> context) {
+        return write(key, null, context.context);
     }
 
-    private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value, @Nullable Read context) {
+    private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value, @Nullable VersionVector context) {
+        return replica.write(() -> StateKey.shared(namespace, key), value, context, false);
+    }
+
+    private CompletableFuture<WriteResult> writeExpiring(
+            String key, V value, @Nullable VersionVector context, Duration timeToLive) {
         return replica.write(
-                () -> StateKey.shared(namespace, key), value, context == null ? null : context.context, false);
+                () -> StateKey.shared(namespace, key), codec.encodeForStorage(key, value), context, false, timeToLive);
     }
 
     /**
-     * Adds a listener for changes of keys with this prefix; an empty one matches all keys. If it falls behind, it skips
-     * intermediate values and gets the latest value of each key.
+     * Adds a listener for changes. If it falls behind, it skips intermediate values and gets the latest value of each key. A
+     * key with a sibling that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
      */
-    public Subscription listen(String prefix, Consumer<? super Change> listener) {
+    public Subscription onChange(Consumer<? super Change<V>> listener) {
+        return listen(key -> true, listener);
+    }
+
+    /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
+    public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
         Objects.requireNonNull(prefix, "prefix must not be null");
         return listen(key -> key.startsWith(prefix), listener);
     }
 
-    /** Adds a listener for one key. */
-    public Subscription listenToKey(String key, Consumer<? super Change> listener) {
+    /** Like {@link #onChange(Consumer)}, for one key. */
+    public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
         return listen(key::equals, listener);
     }
 
-    private Subscription listen(Predicate<String> keys, Consumer<? super Change> listener) {
-        return replica.listen(
-                namespace,
-                keys,
-                change -> listener.accept(new Change(change.key().name(), new Read(change.after()))));
+    private Subscription listen(Predicate<String> keys, Consumer<? super Change<V>> listener) {
+        return replica.listen(namespace, keys, change -> {
+            String key = change.key().name();
+            CheckedCodec.skippingFailure(() -> new Change<>(key, read(key, change.after())))
+                    .ifPresent(listener);
+        });
     }
 }

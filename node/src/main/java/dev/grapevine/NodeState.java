@@ -1,15 +1,14 @@
 package dev.grapevine;
 
-import dev.grapevine.membership.Member;
+import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -17,47 +16,92 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Per-node key-value state, as in Scuttlebutt or Cassandra's endpoint state: each node writes only its own map, and
- * every node can read all maps. Reads are {@linkplain ReplicatedState local}. A node's state is deleted when it leaves; a crashed node's state stays
- * until the node is reaped.
+ * every node can read all maps. Reads are {@linkplain ReplicatedState local}. A node's state is deleted when it leaves; a
+ * crashed node's state stays until the node is reaped. Thread-safe.
  * <pre>{@code
- * node.state().nodeState().put("role", "primary");
- * Optional<String> role = other.state().nodeState().getString("node-1", "role");
+ * node.state().nodeState(Codec.STRING).put("role", "primary");
+ * Optional<String> role = other.state().nodeState(Codec.STRING).get("node-1", "role");
  * }</pre>
+ *
+ * @param <V> the type of the values; {@link ReplicatedState#nodeState(String, Codec)} keeps those of other types out
  */
-public final class NodeState {
+public final class NodeState<V> {
     /**
      * A changed entry.
      *
-     * @param bytes null if it was deleted or has expired
+     * @param value null if it was deleted or has expired
      * @param expired whether its time to live has ended
      */
-    public record Change(String owner, String key, byte @Nullable [] bytes, boolean expired) {
-        /** Returns the value decoded as UTF-8; null if the entry was deleted. */
-        public @Nullable String asString() {
-            return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
-        }
-    }
+    public record Change<V>(
+            String owner, String key, @Nullable V value, boolean expired) {}
 
     private final Replica replica;
+    private final String viewPrefix;
+    private final CheckedCodec<V> codec;
 
-    NodeState(Replica replica) {
+    NodeState(Replica replica, String prefix, CheckedCodec<V> codec) {
         this.replica = replica;
+        this.viewPrefix = Objects.requireNonNull(prefix, "prefix must not be null");
+        this.codec = codec;
+    }
+
+    private String stored(String key) {
+        return viewPrefix.concat(key); // unlike +, it rejects null
+    }
+
+    /**
+     * Returns the value of a key in a node's state, from the local replica.
+     *
+     * @throws DecodingException if the codec rejects it
+     */
+    public Optional<V> get(String owner, String key) {
+        String stored = stored(key);
+        return replica.reader(owner, "").apply(stored).map(bytes -> decode(owner, stored, bytes));
+    }
+
+    private V decode(String owner, String stored, byte[] bytes) {
+        return new CheckedCodec<>(codec.codec(), codec.kind(), owner, codec.failures())
+                .decode(bytes, stored, () -> owner);
+    }
+
+    /**
+     * Returns a {@linkplain ReplicatedState weakly consistent} copy of a node's keys, in ascending order. It includes those
+     * whose values cannot be decoded.
+     */
+    public Set<String> keys(String owner) {
+        return keys(owner, "");
+    }
+
+    /** Like {@link #keys(String)}, for the keys with this prefix. */
+    public Set<String> keys(String owner, String prefix) {
+        String start = stored(prefix);
+        Set<String> keys = new TreeSet<>();
+        Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
+            if (entry.hasValue() && key.name().startsWith(start))
+                keys.add(key.name().substring(viewPrefix.length()));
+        });
+        return keys;
+    }
+
+    /**
+     * Returns a live, read-only view of a node's state. It omits keys that cannot be decoded, and is {@linkplain
+     * ReplicatedState weakly consistent}. A lookup decodes one value; {@code size} and iteration decode all, in the order of
+     * their keys.
+     */
+    public Map<String, V> asMap(String owner) {
+        return MapView.of(() -> keys(owner), key -> get(owner, key));
     }
 
     /**
      * Sets a key in this node's state.
      *
      * @param key at most 255 bytes of UTF-8
-     * @param value at most 16 MiB
+     * @param value at most 16 MiB when encoded
      * @return completes when the write is applied locally; fails if a limit is exceeded
+     * @throws IllegalArgumentException if the codec cannot encode the value, or cannot decode the result
      */
-    public CompletableFuture<WriteResult> put(String key, byte[] value) {
-        return write(key, value);
-    }
-
-    /** Sets a key in this node's state to a UTF-8 string. */
-    public CompletableFuture<WriteResult> put(String key, String value) {
-        return write(key, value.getBytes(StandardCharsets.UTF_8));
+    public CompletableFuture<WriteResult> put(String key, V value) {
+        return write(key, codec.encodeForStorage(key, value));
     }
 
     /**
@@ -67,13 +111,18 @@ public final class NodeState {
      * @param timeToLive from when the write is applied, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
-    public CompletableFuture<WriteResult> put(String key, byte[] value, Duration timeToLive) {
-        return replica.write(() -> StateKey.nodeState(replica.owner(), key), value, null, false, timeToLive);
+    public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
+        return replica.write(() -> ownKey(key), codec.encodeForStorage(key, value), null, false, timeToLive);
     }
 
-    /** Like {@link #put(String, byte[], Duration)}, for a UTF-8 string. */
-    public CompletableFuture<WriteResult> put(String key, String value, Duration timeToLive) {
-        return put(key, value.getBytes(StandardCharsets.UTF_8), timeToLive);
+    /**
+     * Sets several keys. This is no transaction: members may see some of the writes before the others. If the codec rejects
+     * a value, nothing is written.
+     *
+     * @return the last write, whose replication implies that of the others; fails if any of them does
+     */
+    public CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values) {
+        return replica.writeAll(codec.encodeForStorage(values), this::write);
     }
 
     /** Deletes a key from this node's state. */
@@ -82,75 +131,52 @@ public final class NodeState {
     }
 
     private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {
-        return replica.write(() -> StateKey.nodeState(replica.owner(), key), value, null, false);
+        return replica.write(() -> ownKey(key), value, null, false);
     }
 
-    /** Returns the value of a key in a node's state, from the local replica. */
-    public Optional<byte[]> get(String owner, String key) {
-        return replica.reader(owner, "").apply(key);
-    }
-
-    /** Returns the value of a key in a node's state, decoded as UTF-8. */
-    public Optional<String> getString(String owner, String key) {
-        return get(owner, key).map(bytes -> new String(bytes, StandardCharsets.UTF_8));
-    }
-
-    /** Returns one key's value for each of these nodes, by node name; nodes without the key are omitted. */
-    Map<String, String> getStrings(List<Member> owners, String key) {
-        Map<String, String> values = new LinkedHashMap<>();
-        for (Member owner : owners) getString(owner.name(), key).ifPresent(value -> values.put(owner.name(), value));
-        return values;
-    }
-
-    /** Returns a node's values whose keys have a prefix, by the rest of the key, ascending. */
-    Map<String, String> stringsAfterPrefix(String owner, String prefix) {
-        Map<String, String> values = new LinkedHashMap<>();
-        Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
-            byte[] value = key.name().startsWith(prefix) ? entry.latestValue() : null;
-            if (value != null)
-                values.put(key.name().substring(prefix.length()), new String(value, StandardCharsets.UTF_8));
-        });
-        return values;
-    }
-
-    /** Returns a copy of a node's entire state, by key. It is {@linkplain ReplicatedState weakly consistent}. */
-    public Map<String, byte[]> of(String owner) {
-        Map<String, byte[]> values = new LinkedHashMap<>();
-        Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
-            byte[] value = entry.latestValue();
-            if (value != null) values.put(key.name(), value);
-        });
-        return values;
+    private StateKey ownKey(String key) {
+        return StateKey.nodeState(replica.owner(), stored(key));
     }
 
     /**
-     * Adds a listener for changes. Changes of one owner arrive in order; intermediate values may be skipped. A value
-     * above 1 KiB is reported once it has been transferred completely.
-     *
-     * @param prefix of the keys; empty for all
+     * Adds a listener for changes on all nodes. Changes of one owner arrive in order; intermediate values may be skipped. A
+     * value above 1 KiB is reported once it has been transferred completely. One that cannot be decoded is skipped, and
+     * reported to {@link Grapevine#onDecodingFailure}.
      */
-    public Subscription listen(String prefix, Consumer<? super Change> listener) {
-        Objects.requireNonNull(prefix, "prefix must not be null");
-        return listen(key -> key.name().startsWith(prefix), listener);
+    public Subscription onChange(Consumer<? super Change<V>> listener) {
+        return onChange("", listener);
     }
 
-    /** Adds a listener for one key on all nodes. */
-    public Subscription listenToKey(String key, Consumer<? super Change> listener) {
-        return listen(candidate -> candidate.name().equals(key), listener);
+    /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
+    public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
+        String start = stored(Objects.requireNonNull(prefix, "prefix must not be null"));
+        return listen(key -> key.name().startsWith(start), listener);
     }
 
-    /** Adds a listener for one key on one node. */
-    public Subscription listenToKey(String owner, String key, Consumer<? super Change> listener) {
-        return listen(StateKey.nodeState(owner, key)::equals, listener);
+    /** Like {@link #onChange(Consumer)}, for one key on all nodes. */
+    public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
+        String stored = stored(key);
+        return listen(candidate -> candidate.name().equals(stored), listener);
     }
 
-    private Subscription listen(Predicate<StateKey> keys, Consumer<? super Change> listener) {
+    /** Like {@link #onChange(Consumer)}, for one key on one node. */
+    public Subscription onKeyChange(String owner, String key, Consumer<? super Change<V>> listener) {
+        return listen(StateKey.nodeState(owner, stored(key))::equals, listener);
+    }
+
+    private Subscription listen(Predicate<StateKey> keys, Consumer<? super Change<V>> listener) {
         return replica.listen(
                 key -> !key.isShared() && keys.test(key),
-                change -> listener.accept(new Change(
-                        change.key().owner(),
-                        change.key().name(),
-                        change.after().latestValue(),
-                        change.after().hasExpired())));
+                change -> CheckedCodec.skippingFailure(() -> changeOf(change.key(), change.after()))
+                        .ifPresent(listener));
+    }
+
+    private Change<V> changeOf(StateKey key, Entry entry) {
+        byte[] bytes = entry.latestValue();
+        return new Change<>(
+                key.owner(),
+                key.name().substring(viewPrefix.length()),
+                bytes == null ? null : decode(key.owner(), key.name(), bytes),
+                entry.hasExpired());
     }
 }

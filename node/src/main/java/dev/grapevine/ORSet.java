@@ -1,8 +1,12 @@
 package dev.grapevine;
 
-import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
+import dev.grapevine.wire.Wire;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -12,59 +16,117 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated observed-remove set (OR-Set), a CRDT that any node may change. A remove covers only the adds that its
- * replica has seen, so an add wins against a concurrent remove.
+ * replica has seen, so an add wins against a concurrent remove. Thread-safe.
  * <pre>{@code
- * node.state().set("drained").add("rack-7");
+ * node.state().set("drained", Codec.STRING).add("rack-7");
  * }</pre>
+ *
+ * <p>Two elements are the same if their bytes are, so the codec must encode equal elements identically, in every version of
+ * the application. An element has at most 255 bytes if they are UTF-8, and otherwise 190.
+ *
+ * @param <E> the type of the elements
  */
-public final class ORSet {
-    private static final byte[] NO_VALUE = new byte[0]; // elements have no value
-
+public final class ORSet<E> {
     /** An element was added to the set or removed from it. */
-    public record Change(String element, boolean present) {}
+    public record Change<E>(E element, boolean present) {}
+
+    // An element is stored as a key without a value: text as it is, anything else in Base64 after this prefix.
+    private static final String BINARY = "\1";
+    private static final byte[] NO_VALUE = new byte[0];
 
     private final Replica replica;
     private final String namespace;
     private final Function<String, Optional<byte[]>> reader;
+    private final CheckedCodec<E> codec;
 
-    ORSet(Replica replica, String name) {
+    ORSet(Replica replica, String name, CheckedCodec<E> codec) {
         this.replica = replica;
         this.namespace = Namespaces.set(name);
         this.reader = replica.reader("", namespace);
+        this.codec = codec;
     }
 
     /** Returns whether the local replica contains the element. */
-    public boolean contains(String element) {
-        return reader.apply(element).isPresent();
+    public boolean contains(E element) {
+        return reader.apply(keyOfElement(element)).isPresent();
     }
 
-    /** Returns a {@linkplain ReplicatedState weakly consistent} copy of the elements, in ascending order. */
-    public Set<String> elements() {
-        return replica.names(namespace);
+    /**
+     * Returns a {@linkplain ReplicatedState weakly consistent} copy of the elements that can be decoded. Text is in
+     * ascending order.
+     */
+    public Set<E> elements() {
+        Set<E> elements = new LinkedHashSet<>();
+        for (String key : replica.names(namespace, "")) elementOf(key).ifPresent(elements::add);
+        return elements;
     }
 
-    /** Adds an element of at most 255 bytes of UTF-8. */
-    public CompletableFuture<WriteResult> add(String element) {
-        return replica.write(() -> StateKey.shared(namespace, element), NO_VALUE, null, false);
+    /**
+     * Adds an element.
+     *
+     * @throws IllegalArgumentException if the codec cannot encode it, or cannot decode the result
+     */
+    public CompletableFuture<WriteResult> add(E element) {
+        return write(isOwnKey(element) ? (String) element : keyOf(codec.encodeForStorage(null, element)), NO_VALUE);
     }
 
     /** Removes an element. */
-    public CompletableFuture<WriteResult> remove(String element) {
-        return replica.write(() -> StateKey.shared(namespace, element), null, null, false);
+    public CompletableFuture<WriteResult> remove(E element) {
+        return write(keyOfElement(element), null);
     }
 
-    @Nullable
-    Entry entry(String name) {
-        return replica.store().get(StateKey.shared(namespace, name));
+    private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {
+        return replica.write(() -> StateKey.shared(namespace, key), value, null, false);
     }
 
-    /** Adds a listener for added and removed elements. If it falls behind, it gets the net change of each. */
-    public Subscription listen(Consumer<? super Change> listener) {
-        return replica.listen(namespace, element -> true, change -> {
+    /**
+     * Adds a listener for added and removed elements. If it falls behind, it gets the net change of each. An element that
+     * cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
+     */
+    public Subscription onChange(Consumer<? super Change<E>> listener) {
+        return replica.listen(namespace, key -> true, change -> {
             boolean present = change.after().hasValue();
             // Concurrent adds change the entry without changing the set.
             if (present != change.before().hasValue())
-                listener.accept(new Change(change.key().name(), present));
+                elementOf(change.key().name()).ifPresent(element -> listener.accept(new Change<>(element, present)));
         });
+    }
+
+    /** Returns whether encoding the element and making a key of the bytes would only yield the element again. */
+    private boolean isOwnKey(E element) {
+        return codec.isString() && element instanceof String text && isPlain(text) && Wire.isValidUnicode(text);
+    }
+
+    private static boolean isPlain(String text) {
+        return !text.isEmpty() && !text.startsWith(BINARY);
+    }
+
+    private String keyOfElement(E element) {
+        return isOwnKey(element) ? (String) element : keyOf(codec.encode(null, element));
+    }
+
+    private static String keyOf(byte[] bytes) {
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        return isPlain(text) && Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes)
+                ? text
+                : BINARY + Base64.getEncoder().withoutPadding().encodeToString(bytes);
+    }
+
+    @SuppressWarnings("unchecked") // E is String
+    private Optional<E> elementOf(String key) {
+        if (codec.isString() && isPlain(key)) return Optional.of((E) key);
+        return CheckedCodec.skippingFailure(() -> codec.decode(
+                bytesOf(key),
+                key,
+                () -> codec.failures().writerOf(replica.store().get(StateKey.shared(namespace, key)))));
+    }
+
+    private static byte[] bytesOf(String key) {
+        try {
+            if (key.startsWith(BINARY)) return Base64.getDecoder().decode(key.substring(1));
+        } catch (IllegalArgumentException e) {
+            // A peer can send any key, so this is text after all.
+        }
+        return key.getBytes(StandardCharsets.UTF_8);
     }
 }

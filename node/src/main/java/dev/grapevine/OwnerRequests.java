@@ -39,7 +39,7 @@ final class OwnerRequests {
         this.members = members;
     }
 
-    CompletableFuture<Response> send(String ring, String key, byte[] payload, long timeoutNanos) {
+    CompletableFuture<Response<byte[]>> send(String ring, String key, byte[] payload, long timeoutNanos) {
         return new Attempts(ring, key, payload, driver.nowNanos() + timeoutNanos).next();
     }
 
@@ -71,7 +71,7 @@ final class OwnerRequests {
             this.deadlineNanos = deadlineNanos;
         }
 
-        CompletableFuture<Response> next() {
+        CompletableFuture<Response<byte[]>> next() {
             Ring open = rings.find(ring);
             String owner = (open == null ? Optional.<String>empty() : open.owner(key))
                     .or(this::listedCandidate)
@@ -98,7 +98,7 @@ final class OwnerRequests {
             return Optional.of(candidates.get(rejections % candidates.size()));
         }
 
-        private CompletableFuture<Response> onError(String member, Throwable wrapped) {
+        private CompletableFuture<Response<byte[]>> onError(String member, Throwable wrapped) {
             Throwable error =
                     wrapped instanceof CompletionException && wrapped.getCause() != null ? wrapped.getCause() : wrapped;
             if (!(error instanceof RpcException failure)) return retryOrFail(error, false);
@@ -123,7 +123,7 @@ final class OwnerRequests {
                     .anyMatch(participant -> participant.name().equals(member));
         }
 
-        private CompletableFuture<Response> retryOrFail(Throwable error, boolean isRetryable) {
+        private CompletableFuture<Response<byte[]>> retryOrFail(Throwable error, boolean isRetryable) {
             if (isRetryable
                     && deadlineNanos - driver.nowNanos() >= 2 * RETRY_NANOS
                     && !driver.closed().isDone())
@@ -136,7 +136,7 @@ final class OwnerRequests {
             // The last error alone would claim that the request was not handled.
             RpcException earlier = uncertain;
             if (earlier != null && !earlier.equals(error)) earlier.addSuppressed(error);
-            CompletableFuture<Response> failed = driver.promise();
+            CompletableFuture<Response<byte[]>> failed = driver.promise();
             failed.completeExceptionally(earlier == null ? error : earlier);
             return failed;
         }

@@ -38,7 +38,7 @@ public final class PNCounter {
     }
 
     /** Adds a listener for the value. Rapid changes may be coalesced. */
-    public Subscription listen(LongConsumer listener) {
+    public Subscription onChange(LongConsumer listener) {
         AtomicLong last = new AtomicLong(value());
         String namespace = Namespaces.counter(name);
         Coalescing<Changed> all = Coalescing.newest(Changed.class, change -> namespace);

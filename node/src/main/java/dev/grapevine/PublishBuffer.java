@@ -71,7 +71,7 @@ final class PublishBuffer {
         this.driver = driver;
     }
 
-    /** See {@link Topic#publish(byte[])}. Returns null if this buffer is {@linkplain #retireIfIdle retired}. */
+    /** See {@link Topic#publish}. Returns null if this buffer is {@linkplain #retireIfIdle retired}. */
     @Nullable
     CompletableFuture<Topic.Publication> publish(byte[] message) {
         Pending large = message.length > TopicMessage.MAX_BYTES ? largeBatch(message) : null;

@@ -4,46 +4,56 @@ import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryProtocol;
 import dev.grapevine.query.QueryReceived;
 import dev.grapevine.runtime.Driver;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
 
 /**
- * A scatter-gather request to many members, like a Serf query. Created by {@link Grapevine#query}. Immutable: each
- * setter returns a new object.
+ * A scatter-gather request to many members, like a Serf query. Created by {@link Grapevine#query}; immutable and
+ * thread-safe.
  * <pre>{@code
- * node.onQuery("load", request -> request.respond(load()));      // on every node
+ * Query<String, Long> load = node.query("load", Codec.STRING, Codec.LONG);
+ * load.onRequest(request -> request.respond(loadOf(request.value())));      // on every node
  *
- * for (Response response : node.query("load").tag("role", "web").send().join().responses())
- *     System.out.println(response.member() + " " + response.asString());
+ * for (Response<Long> response : load.tag("role", "web").send("cpu").join().responses())
+ *     System.out.println(response.member() + " " + response.value());
  * }</pre>
+ *
+ * <p>A request or a response that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
+ *
+ * @param <Q> the type of the requests
+ * @param <R> the type of the responses
  */
-public final class Query {
+public final class Query<Q, R> {
 
     /**
      * The responses received before the deadline.
      *
      * @param targets number of members that the query was addressed to
      * @param acknowledged names of the members that acknowledged receiving it
-     * @param missing names of the targets that did not respond in time, sorted
+     * @param missing names of the targets that did not respond in time, or whose response cannot be decoded; sorted
      */
-    public record Result(int targets, List<String> acknowledged, List<Response> responses, List<String> missing) {}
+    public record Result<R>(
+            int targets, List<String> acknowledged, List<Response<R>> responses, List<String> missing) {}
 
     /** An incoming query. Respond at most once. */
-    public static final class Request {
+    public static final class Request<Q, R> {
+        private final Query<Q, R> query;
         private final QueryReceived received;
-        private final Driver driver;
+        private final Q value;
 
-        Request(QueryReceived asked, Driver driver) {
-            this.received = asked;
-            this.driver = driver;
+        private Request(Query<Q, R> query, QueryReceived received) {
+            this.query = query;
+            this.received = received;
+            this.value = query.requests.decode(received.payload().clone(), null, received::sender);
         }
 
         /** Returns the name of the member that sent the query. */
@@ -51,100 +61,107 @@ public final class Query {
             return received.sender();
         }
 
-        /** Returns the name of the query. */
-        public String name() {
-            return received.name();
-        }
-
-        /** Returns a copy of the payload. */
-        public byte[] bytes() {
-            return received.payload().clone();
-        }
-
-        /** Returns the payload decoded as UTF-8. */
-        public String asString() {
-            return new String(received.payload(), StandardCharsets.UTF_8);
+        /** Returns what the sender passed. */
+        public Q value() {
+            return value;
         }
 
         /**
          * Sends a response of up to 1024 bytes. Fails with {@link dev.grapevine.core.RejectedException} if it is too large or past the
          * deadline.
+         *
+         * @throws IllegalArgumentException if the codec cannot encode it
          */
-        public CompletableFuture<Void> respond(byte[] bytes) {
-            return driver.command(new QueryCommand.Respond(received.sender(), received.id(), bytes.clone()))
+        public CompletableFuture<Void> respond(R response) {
+            byte[] bytes = query.responses.encode(null, response).clone();
+            return query.driver
+                    .command(new QueryCommand.Respond(received.sender(), received.id(), bytes))
                     .thenAccept(result -> {});
-        }
-
-        /** Sends a UTF-8 string as the response. */
-        public CompletableFuture<Void> respond(String text) {
-            return respond(text.getBytes(StandardCharsets.UTF_8));
         }
     }
 
     private final Driver driver;
+    private final ListenerRegistry listeners;
     private final String name;
-    private final byte[] payload;
+    private final CheckedCodec<Q> requests;
+    private final CheckedCodec<R> responses;
     private final Map<String, String> tags;
-    private final Duration timeout;
+    private final Duration timeout; // zero for the default
 
-    Query(Driver driver, String name, byte[] payload, Map<String, String> tags, Duration timeout) {
+    Query(Driver driver, ListenerRegistry listeners, String name, CheckedCodec<Q> requests, CheckedCodec<R> responses) {
         this.driver = driver;
-        this.name = name;
-        this.payload = payload;
+        this.listeners = listeners;
+        this.name = Objects.requireNonNull(name, "name must not be null");
+        this.requests = requests;
+        this.responses = responses;
+        this.tags = Map.of();
+        this.timeout = Duration.ZERO;
+    }
+
+    private Query(Query<Q, R> query, Map<String, String> tags, Duration timeout) {
+        this.driver = query.driver;
+        this.listeners = query.listeners;
+        this.name = query.name;
+        this.requests = query.requests;
+        this.responses = query.responses;
         this.tags = tags;
         this.timeout = timeout;
     }
 
-    static Subscription listen(
-            ListenerRegistry listeners,
-            Driver driver,
-            Predicate<String> names,
-            Consumer<? super Request> listener,
-            LongConsumer onLost) {
+    /** Adds a listener for the queries with this name. It may respond after it has returned, or not at all. */
+    public Subscription onRequest(Consumer<? super Request<Q, R>> listener) {
+        return onRequest(listener, count -> {});
+    }
+
+    /** Like {@link #onRequest(Consumer)}; {@code onLost} gets the number of queries that its full queue dropped. */
+    public Subscription onRequest(Consumer<? super Request<Q, R>> listener, LongConsumer onLost) {
         return listeners.add(
                 QueryReceived.class,
-                received -> names.test(received.name()),
-                received -> listener.accept(new Request(received, driver)),
+                received -> received.name().equals(name),
+                received -> CheckedCodec.skippingFailure(() -> new Request<>(this, received))
+                        .ifPresent(listener),
                 onLost);
     }
 
-    /** Returns this query with a payload of up to 1024 bytes. */
-    public Query with(byte[] bytes) {
-        return new Query(driver, name, bytes.clone(), tags, timeout);
-    }
-
-    /** Returns this query with a UTF-8 string as its payload. */
-    public Query with(String text) {
-        return new Query(driver, name, text.getBytes(StandardCharsets.UTF_8), tags, timeout);
-    }
-
-    /** Returns this query restricted to members whose tag {@code key} has this value. */
-    public Query tag(String key, String value) {
+    /** Returns a copy that is sent only to members whose tag {@code key} has this value. */
+    public Query<Q, R> tag(String key, String value) {
         Map<String, String> filter = new LinkedHashMap<>(tags);
         filter.put(key, value);
-        return new Query(driver, name, payload, filter, timeout);
+        return new Query<>(this, filter, timeout);
     }
 
-    /** Returns this query with a timeout of up to an hour; the default depends on the cluster size. */
-    public Query timeout(Duration timeout) {
-        return new Query(driver, name, payload, tags, timeout);
+    /**
+     * Returns a copy with a timeout of up to an hour; the default depends on the cluster size.
+     *
+     * @throws IllegalArgumentException if it is not positive
+     */
+    public Query<Q, R> timeout(Duration timeout) {
+        if (!timeout.isPositive()) throw new IllegalArgumentException("timeout must be positive: " + timeout);
+        return new Query<>(this, tags, timeout);
     }
 
     /**
      * Sends the query.
      *
+     * @param request up to 1024 bytes when encoded
      * @return completes when all members have responded or the deadline has passed. Fails with {@link dev.grapevine.core.RejectedException}
      *     if the query exceeds a limit or too many queries are in flight
+     * @throws IllegalArgumentException if the codec cannot encode the request
      */
-    public CompletableFuture<Result> send() {
+    public CompletableFuture<Result<R>> send(Q request) {
+        byte[] payload = requests.encode(null, request).clone();
         return driver.command(new QueryCommand.Start(name, payload, tags, timeout.toNanos()))
-                .thenApply(reply -> {
-                    QueryProtocol.Result result = (QueryProtocol.Result) reply;
-                    List<Response> responses = new ArrayList<>();
-                    for (QueryProtocol.MemberResponse response : result.responses())
-                        responses.add(new Response(response.member(), response.payload()));
-                    return new Result(
-                            result.recipients(), result.acknowledged(), List.copyOf(responses), result.missing());
-                });
+                .thenApply(reply -> decode((QueryProtocol.Result) reply));
+    }
+
+    private Result<R> decode(QueryProtocol.Result result) {
+        List<Response<R>> decoded = new ArrayList<>();
+        Set<String> missing = new TreeSet<>(result.missing());
+        for (QueryProtocol.MemberResponse response : result.responses())
+            CheckedCodec.skippingFailure(() -> responses.decode(response.payload(), null, response::member))
+                    .ifPresentOrElse(
+                            value -> decoded.add(new Response<>(response.member(), value)),
+                            () -> missing.add(response.member()));
+        return new Result<>(result.recipients(), result.acknowledged(), List.copyOf(decoded), List.copyOf(missing));
     }
 }

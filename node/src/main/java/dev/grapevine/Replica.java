@@ -51,11 +51,7 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         };
     }
 
-    /** Returns the keys of a namespace that have a value, in ascending order. */
-    Set<String> names(String namespace) {
-        return names(namespace, "");
-    }
-
+    /** Returns the keys of a namespace that have this prefix and a value, in ascending order. */
     Set<String> names(String namespace, String prefix) {
         Set<String> names = new TreeSet<>();
         Namespaces.forEachEntry(store(), namespace, (key, entry) -> {

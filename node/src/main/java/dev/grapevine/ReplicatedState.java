@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Eventually consistent state that is fully replicated to every member: CRDTs that any node may write, and per-node
  * state that only its owner writes. Reads and writes are local and stay available during a partition; replicas converge
- * by anti-entropy. A collection exists as soon as it is named.
+ * by anti-entropy. A collection exists as soon as it is named. Its {@link Codec} is a view of the stored bytes: every read
+ * decodes them, also on the node that wrote them, and so returns a new copy.
  *
  * <pre>{@code
- * node.state().lwwMap("config").put("mode", "blue").join().replicatedToAll().join();
+ * node.state().lwwMap("config", Codec.STRING).put("mode", "blue").join().replicatedToAll().join();
  * }</pre>
  *
  * <p><b>Reads</b> run on the caller's thread, take no lock and do not delay the node. Only the first read of a thread
@@ -43,35 +44,27 @@ public final class ReplicatedState {
         this.store = store;
     }
 
-    /** Returns the per-node state. Each node writes only its own. */
-    public NodeState nodeState() {
-        return new NodeState(replica);
+    /** Returns the per-node state, with all its keys. Each node writes only its own. */
+    public <V> NodeState<V> nodeState(Codec<V> codec) {
+        return nodeState("", codec);
     }
 
-    /** Returns the keys of the per-node state that have this prefix, which may be empty, with a codec for their values. */
-    public <V> TypedNodeState<V> nodeState(String prefix, Codec<V> codec) {
-        return new TypedNodeState<>(
-                replica, prefix, new CheckedCodec<>(codec, "node state", replica.owner(), failures));
+    /**
+     * Returns the part of the per-node state whose keys have this prefix, which keeps values of other types out. The keys that
+     * its methods take and return do not include the prefix.
+     */
+    public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {
+        return new NodeState<>(replica, prefix, new CheckedCodec<>(codec, "node state", replica.owner(), failures));
     }
 
     /** Returns the last-writer-wins map with this name. */
-    public LwwMap lwwMap(String name) {
-        return new LwwMap(replica, name);
-    }
-
-    /** Returns the last-writer-wins map with this name, with a codec for its values. */
-    public <V> TypedMap<V> lwwMap(String name, Codec<V> codec) {
-        return new TypedMap<>(replica, lwwMap(name), new CheckedCodec<>(codec, "map", name, failures));
+    public <V> LwwMap<V> lwwMap(String name, Codec<V> codec) {
+        return new LwwMap<>(replica, name, new CheckedCodec<>(codec, "map", name, failures));
     }
 
     /** Returns the map with this name that keeps concurrent writes as siblings. */
-    public MultiValueMap multiValueMap(String name) {
-        return new MultiValueMap(replica, name);
-    }
-
-    /** Returns the multi-value map with this name, with a codec for its values. */
-    public <V> TypedMultiValueMap<V> multiValueMap(String name, Codec<V> codec) {
-        return new TypedMultiValueMap<>(replica, multiValueMap(name), new CheckedCodec<>(codec, "map", name, failures));
+    public <V> MultiValueMap<V> multiValueMap(String name, Codec<V> codec) {
+        return new MultiValueMap<>(replica, name, new CheckedCodec<>(codec, "map", name, failures));
     }
 
     /** Returns the PN-counter with this name. */
@@ -80,13 +73,8 @@ public final class ReplicatedState {
     }
 
     /** Returns the observed-remove set with this name. */
-    public ORSet set(String name) {
-        return new ORSet(replica, name);
-    }
-
-    /** Returns the observed-remove set with this name, with a codec for its elements. */
-    public <E> TypedSet<E> set(String name, Codec<E> codec) {
-        return new TypedSet<>(set(name), new CheckedCodec<>(codec, "set", name, failures));
+    public <E> ORSet<E> set(String name, Codec<E> codec) {
+        return new ORSet<>(replica, name, new CheckedCodec<>(codec, "set", name, failures));
     }
 
     /** Returns the convergence and size of this node's replica. */

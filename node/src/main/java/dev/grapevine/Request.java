@@ -1,93 +1,49 @@
 package dev.grapevine;
 
-import dev.grapevine.rpc.RequestReceived;
-import dev.grapevine.rpc.RpcCommand;
-import dev.grapevine.rpc.RpcProtocol;
-import dev.grapevine.rpc.RpcStatus;
-import dev.grapevine.runtime.Driver;
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Optional;
 
-/** An incoming RPC request, passed to the handler registered with {@link Rpc#onRequest}. */
-public final class Request {
-    private static final int MAX_ERROR_CHARS = 10_000;
+/**
+ * An incoming RPC request, passed to the handler registered with {@link RpcMethod#onRequest}.
+ *
+ * @param <Q> the type of the request
+ * @param <R> the type of the response
+ */
+public final class Request<Q, R> {
+    private final IncomingCall call;
+    private final Q value;
+    private final CheckedCodec<R> responses;
 
-    private final RequestReceived received;
-    private final Driver driver;
-    private final AtomicBoolean responded = new AtomicBoolean();
-
-    Request(RequestReceived received, Driver driver) {
-        this.received = received;
-        this.driver = driver;
+    /** @throws DecodingException if the codec rejects the request */
+    Request(IncomingCall call, CheckedCodec<Q> requests, CheckedCodec<R> responses) {
+        this.call = call;
+        this.value = requests.decode(call.copyOfPayload(), call.key(), call::sender);
+        this.responses = responses;
     }
 
     /** Returns the name of the member that sent the request. */
     public String sender() {
-        return received.sender();
+        return call.sender();
+    }
+
+    /** Returns the key passed to {@link RpcMethod#requestOwner}; empty if the request was addressed to this member by name. */
+    public Optional<String> key() {
+        return Optional.ofNullable(call.key());
+    }
+
+    /** Returns what the sender passed. */
+    public Q value() {
+        return value;
     }
 
     /**
-     * Returns the key passed to {@link Rpc#requestOwner}; empty if the request was addressed to this member by name.
-     */
-    public String key() {
-        return received.key();
-    }
-
-    /** Returns a copy of the payload. */
-    public byte[] bytes() {
-        return received.payload().clone();
-    }
-
-    /** Returns the payload decoded as UTF-8. */
-    public String asString() {
-        return new String(received.payload(), StandardCharsets.UTF_8);
-    }
-
-    /**
-     * Sends the response.
+     * Sends the response at once. The handler may go on working.
      *
-     * @param bytes up to 16 MiB
-     * @throws IllegalArgumentException if the response is larger
-     * @throws IllegalStateException if a response was already sent
+     * @param response up to 16 MiB when encoded
+     * @throws IllegalArgumentException if it is larger, or the codec cannot encode it
+     * @throws IllegalStateException if a response was already sent, or the handler has returned
      */
-    public void respond(byte[] bytes) {
-        RpcProtocol.checkPayload("response", Objects.requireNonNull(bytes, "response must not be null"));
-        if (!responded.compareAndSet(false, true))
-            throw new IllegalStateException("already responded to the request from " + sender());
-        send(RpcStatus.OK, bytes.clone());
-    }
-
-    /** Sends a UTF-8 string as the response; see {@link #respond(byte[])}. */
-    public void respond(String text) {
-        respond(Objects.requireNonNull(text, "response must not be null").getBytes(StandardCharsets.UTF_8));
-    }
-
-    void respondEmptyIfPending() {
-        if (responded.compareAndSet(false, true)) send(RpcStatus.OK, new byte[0]);
-    }
-
-    void rejectNotOwner() {
-        responded.set(true);
-        send(RpcStatus.NOT_OWNER, received.key().getBytes(StandardCharsets.UTF_8));
-    }
-
-    void rejectBusy() {
-        responded.set(true);
-        send(RpcStatus.BUSY, new byte[0]);
-    }
-
-    void fail(Throwable error) {
-        if (!responded.compareAndSet(false, true)) return;
-        String message = error.toString();
-        send(
-                RpcStatus.FAILED,
-                message.substring(0, Math.min(message.length(), MAX_ERROR_CHARS))
-                        .getBytes(StandardCharsets.UTF_8));
-    }
-
-    // Fire and forget: the machine drops a response that is too late.
-    private void send(RpcStatus status, byte[] payload) {
-        driver.post(new RpcCommand.Respond(received, status, payload));
+    public void respond(R response) {
+        call.respond(responses.encode(call.key(), Objects.requireNonNull(response, "response must not be null")));
     }
 }

@@ -6,11 +6,11 @@ import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.ring.RingMembers;
-import dev.grapevine.ring.RingSettings;
 import dev.grapevine.ring.Slots;
 import dev.grapevine.runtime.Driver;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -20,20 +20,20 @@ import java.util.function.Predicate;
  * Shards keys across the members that have opened this ring, by weighted rendezvous hashing. Every member looks up the
  * owner of a key locally, and a member that joins or leaves moves only its own keys.
  * <pre>{@code
- * Ring jobs = node.ring("jobs").quorum(5);
+ * Ring jobs = node.ring("jobs", RingOptions.exclusive(5));
  * jobs.onAssigned(mine -> allJobs.stream().filter(mine).forEach(this::start));
  * jobs.onRevoked(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop));
  * jobs.fencingToken("invoice-7").ifPresent(token -> database.write("invoice-7", result, token));
  * }</pre>
  *
- * <p><b>With a {@link #quorum}, two members never own a key at the same time.</b> Ownership is a lease of 4 s that a
- * majority renews every second. This assumes that clock rates differ by less than 10 %. No lease can stop a process that
+ * <p><b>In an {@linkplain RingOptions#exclusive exclusive} ring, two members never own a key at the same time.</b> Ownership is a
+ * lease of 4 s that a majority renews every second. This assumes that clock rates differ by less than 10 %. No lease can stop a process that
  * pauses between checking {@link #owns} and acting, so pass the {@link #fencingToken} to whatever you write to.
  *
- * <p><b>Without a quorum, the ring stays available on both sides of a partition</b>, and each side has its own owners.
+ * <p><b>Any other ring stays available on both sides of a partition</b>, and each side has its own owners.
  *
- * <p>Hand-off is ordered: the old owner's {@link #onRevoked} listeners and {@link Rpc#requestOwner} handlers return before
- * the new owner owns the key, unless the old owner has lost its lease or, without a quorum, was declared failed.
+ * <p>Hand-off is ordered: the old owner's {@link #onRevoked} listeners and {@link RpcMethod#requestOwner} handlers return before
+ * the new owner owns the key, unless the old owner has lost its lease or, in a ring that is not exclusive, was declared failed.
  *
  * <p>A member's {@code weight} tag, an integer from 0 to 1000 (default 1), sets its relative share of the keys. Its
  * {@code zone} tag names its failure domain. Thread-safe; no method blocks.
@@ -43,66 +43,26 @@ public final class Ring {
     private final long id;
     private final Driver driver;
     private final RingListeners listeners;
-    private final Object settingsLock = new Object();
-    private volatile RingSettings settings = RingSettings.DEFAULT;
+    private final RingOptions options;
     private volatile State state;
 
     /** The machine's last word, which holds until the deadline. */
     private record State(RingEvent.Changed ring, Deadline until) {}
 
-    Ring(String name, Driver driver) {
+    Ring(String name, RingOptions options, Driver driver) {
         this.name = name;
+        this.options = options;
         this.id = RingMembers.idOf(name);
         this.driver = driver;
         listeners = new RingListeners(name, id, driver);
         state = new State(
-                new RingEvent.Changed(name, settings, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", ""),
-                Deadline.PAST);
+                new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", ""), Deadline.PAST);
     }
 
     void open() {
-        synchronized (settingsLock) {
-            open(settings);
-        }
-    }
-
-    /**
-     * Makes this node take part only while it has this tag. Without the tag it can still look up owners.
-     *
-     * @throws IllegalArgumentException if the key is empty
-     * @throws RejectedExecutionException if the node's command queue is full
-     */
-    public Ring tag(String key, String value) {
-        if (key.isEmpty()) throw new IllegalArgumentException("tag key must not be empty");
-        synchronized (settingsLock) {
-            return change(new RingSettings(settings.expected(), key, value));
-        }
-    }
-
-    /**
-     * Makes ownership exclusive: a key has an owner only while a majority of the expected members renews its lease. The
-     * ring may have more members than expected; then {@code expected} of them vote, and at most 25. Set the same value on
-     * every member, right after opening the ring. If values differ, the highest applies.
-     *
-     * @param expected the normal number of members in the ring, {@code 1..16383}
-     * @throws RejectedExecutionException if the node's command queue is full
-     */
-    public Ring quorum(int expected) {
-        if (expected < 1) throw new IllegalArgumentException("quorum must be at least 1: " + expected);
-        synchronized (settingsLock) {
-            return change(new RingSettings(expected, settings.tagKey(), settings.tagValue()));
-        }
-    }
-
-    private Ring change(RingSettings next) {
-        if (!next.equals(settings)) open(next);
-        return this;
-    }
-
-    private void open(RingSettings next) {
-        if (!driver.post(new RingCommand.Open(name, next)) && !driver.closed().isDone())
-            throw new RejectedExecutionException("cannot configure ring " + name + ": command queue is full");
-        settings = next;
+        if (!driver.post(new RingCommand.Open(name, options.settings()))
+                && !driver.closed().isDone())
+            throw new RejectedExecutionException("cannot open ring " + name + ": command queue is full");
     }
 
     /**
@@ -124,9 +84,11 @@ public final class Ring {
         return table().owners(Slots.of(key, id), count);
     }
 
-    /** Returns the number of members that keys are spread over; 0 while this node cannot know. */
-    public int size() {
-        return table().participants().size();
+    /** Returns the number of members that keys are spread over; empty while this node knows of no owners. */
+    public OptionalInt size() {
+        State now = state;
+        int size = now.ring.owners().participants().size();
+        return size > 0 && isValid(now) ? OptionalInt.of(size) : OptionalInt.empty();
     }
 
     private OwnerTable table() {
@@ -144,7 +106,7 @@ public final class Ring {
     }
 
     /**
-     * Returns the fencing token of a key that this node owns; empty if it does not, or if the ring has no quorum. The
+     * Returns the fencing token of a key that this node owns; empty if it does not, or if the ring is not exclusive. The
      * token is positive, stays the same while this node keeps the key, and is higher than that of every earlier owner.
      * Storage that rejects tokens below the highest it has seen is safe from a former owner's late writes.
      */
@@ -155,14 +117,13 @@ public final class Ring {
     }
 
     private boolean isValid(State now) {
-        return now.ring.settings().equals(settings)
-                && !now.until.hasPassed(driver.machineNanos(), driver.epochMillis())
+        return !now.until.hasPassed(driver.machineNanos(), driver.epochMillis())
                 && !driver.closed().isDone();
     }
 
-    /** Returns whether a key has at most one owner even in a partition, which takes a {@link #quorum}. */
+    /** Returns whether a key has at most one owner even in a partition; see {@link RingOptions#exclusive}. */
     public boolean isExclusive() {
-        return settings.expected() > 0;
+        return options.expectedMembers().isPresent();
     }
 
     /**
@@ -186,9 +147,9 @@ public final class Ring {
     }
 
     /**
-     * Returns a warning about the ring's settings; empty if there is none. It reports members with a different {@link
-     * #quorum}, invalid weights, a ring without owners and, without a quorum, failed members that may still own keys and live ones that hold up a hand-off. The node logs a warning
-     * that lasts.
+     * Returns a warning about the ring's options; empty if there is none. It reports members that expect another size,
+     * invalid weights, a ring without owners and, unless it is exclusive, failed members that may still own keys and live ones
+     * that hold up a hand-off. The node logs a warning that lasts.
      */
     public Optional<String> configWarning() {
         String warning = state.ring.warning();
@@ -220,9 +181,14 @@ public final class Ring {
         return name;
     }
 
+    /** Returns the options that the ring was opened with. */
+    public RingOptions options() {
+        return options;
+    }
+
     @Override
     public String toString() {
-        int size = size();
+        int size = table().participants().size();
         return unavailableReason()
                 .orElse("ring " + name + " (" + size + (size == 1 ? " member, " : " members, ")
                         + (isExclusive() ? "exclusive" : "not exclusive") + (isStable() ? ")" : ", rebalancing)"));

@@ -56,19 +56,27 @@ final class RingRegistry {
         return tags;
     }
 
-    /** Returns the ring with this name, and opens it if necessary. */
-    Ring open(String name) {
+    /**
+     * Returns the ring with this name, and opens it if necessary.
+     *
+     * @throws IllegalStateException if it is open with other options
+     */
+    Ring open(String name, RingOptions options) {
         Ring ring = rings.get(name);
-        return ring != null ? ring : add(name);
+        if (ring == null) ring = add(name, options);
+        if (!ring.options().equals(options))
+            throw new IllegalStateException(
+                    "cannot open ring " + name + " with " + options + ": it is open with " + ring.options());
+        return ring;
     }
 
-    private synchronized Ring add(String name) {
+    private synchronized Ring add(String name, RingOptions options) {
         Ring existing = rings.get(name);
         if (existing != null) return existing;
         if (rings.size() == OpenRing.MAX_PER_MEMBER)
             throw new IllegalStateException("cannot open ring " + name + ": a node can open at most " + rings.size()
                     + " rings; use several keys of one ring instead");
-        Ring ring = new Ring(name, driver);
+        Ring ring = new Ring(name, options, driver);
         rings.put(name, ring); // before the machine's first event for it
         try {
             ring.open();

@@ -25,7 +25,7 @@ final class RpcDispatcher {
     private final Driver driver;
     private final KeyedExecutor executor;
     private final RingRegistry rings;
-    private final Map<String, Consumer<? super Request>> handlers = new ConcurrentHashMap<>();
+    private final Map<String, Consumer<IncomingCall>> handlers = new ConcurrentHashMap<>();
     private final RequestBudget outgoing;
     private final RequestBudget incoming;
 
@@ -39,12 +39,12 @@ final class RpcDispatcher {
     }
 
     /** @param key the ring key; empty if the request is addressed to the member by name */
-    CompletableFuture<Response> request(String member, String handler, String key, byte[] payload, Duration timeout) {
+    CompletableFuture<Response<byte[]>> request(
+            String member, String handler, String key, byte[] payload, Duration timeout) {
         Objects.requireNonNull(member, "member must not be null");
-        Objects.requireNonNull(handler, "handler must not be null");
         return send(member, handler, key, payload, NANOSECONDS.convert(timeout)).thenApply(reply -> {
             RpcProtocol.Result result = (RpcProtocol.Result) reply;
-            if (result.status() == RpcStatus.OK) return new Response(member, result.payload());
+            if (result.status() == RpcStatus.OK) return new Response<>(member, result.payload());
             throw new RpcException(
                     member,
                     handler,
@@ -76,7 +76,7 @@ final class RpcDispatcher {
         return reply;
     }
 
-    Subscription register(String name, Consumer<? super Request> handler) {
+    Subscription register(String name, Consumer<IncomingCall> handler) {
         RpcProtocol.checkHandler(name);
         if (handlers.putIfAbsent(name, handler) != null)
             throw new IllegalStateException("a handler named " + name + " is already registered");
@@ -99,7 +99,7 @@ final class RpcDispatcher {
         String sender = received.sender();
         int bytes = received.payload().length;
         if (!incoming.tryAcquire(sender, received.handler(), bytes)) {
-            new Request(received, driver).rejectBusy();
+            new IncomingCall(received, driver).rejectBusy();
             return;
         }
         String queue = received.depth() + " " + sender.length() + " " + sender + received.handler();
@@ -113,20 +113,19 @@ final class RpcDispatcher {
     }
 
     private void handle(RequestReceived received) {
-
         // Shed requests whose sender has timed out, or an overloaded member would never catch up.
         if (driver.machineNanos() >= received.deadlineNanos()) return;
-        Request request = new Request(received, driver);
+        IncomingCall request = new IncomingCall(received, driver);
         Ring ring = received.key().isEmpty() ? null : rings.find(received.handler());
         if (!received.key().isEmpty() && (ring == null || !ring.beginRequest(received.key()))) {
             request.rejectNotOwner();
             return;
         }
-        Consumer<? super Request> handler = handlers.get(received.handler());
+        Consumer<IncomingCall> handler = handlers.get(received.handler());
         try {
             if (handler == null) throw new IllegalStateException("the handler was closed");
             handler.accept(request);
-            request.respondEmptyIfPending();
+            if (!request.hasResponded()) throw new IllegalStateException("the handler returned without responding");
         } catch (RuntimeException e) {
             request.fail(e); // reported to the sender
         } catch (Error e) {

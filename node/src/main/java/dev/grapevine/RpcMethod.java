@@ -1,79 +1,118 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectedException;
+import dev.grapevine.rpc.RpcMessage;
+import dev.grapevine.wire.Wire;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
-import java.util.function.Function;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link Rpc} handler name with a {@link Codec} for each direction. A request that the handler's member cannot decode
+ * A named remote procedure with a {@link Codec} for each direction. A request that the handler's member cannot decode
  * fails with an {@link RpcException} that says why, and a response that the caller cannot decode with a {@link
  * DecodingException}. Immutable and thread-safe.
  *
  * <pre>{@code
  * RpcMethod<String, Long> price = node.rpc().method("price", Codec.STRING, Codec.LONG);
- * price.onRequest(product -> prices.get(product));
- * price.request("shop-2", "apple").thenAccept(cents -> print(cents));
+ * price.onRequest(request -> request.respond(prices.get(request.value())));
+ * price.request("shop-2", "apple").thenAccept(response -> print(response.value()));
  * }</pre>
  *
  * @param <Q> the type of the requests
  * @param <R> the type of the responses
  */
 public final class RpcMethod<Q, R> {
-    private final Rpc rpc;
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration DEFAULT_OWNER_TIMEOUT = Duration.ofSeconds(10);
+
+    private final RpcDispatcher dispatcher;
+    private final OwnerRequests ownerRequests;
     private final String name;
     private final CheckedCodec<Q> requests;
     private final CheckedCodec<R> responses;
 
-    RpcMethod(Rpc rpc, String name, CheckedCodec<Q> requests, CheckedCodec<R> responses) {
-        this.rpc = rpc;
-        this.name = name;
+    RpcMethod(
+            RpcDispatcher dispatcher,
+            OwnerRequests ownerRequests,
+            String name,
+            CheckedCodec<Q> requests,
+            CheckedCodec<R> responses) {
+        this.dispatcher = dispatcher;
+        this.ownerRequests = ownerRequests;
+        this.name = Objects.requireNonNull(name, "name must not be null");
         this.requests = requests;
         this.responses = responses;
     }
 
-    /** Registers the handler, which returns the response; see {@link Rpc#onRequest}. */
-    public Subscription onRequest(Function<? super Q, ? extends R> handler) {
-        return onRequestWithContext((value, request) -> handler.apply(value));
-    }
-
-    /** Like {@link #onRequest}, for a handler that needs the request's {@link Request#sender} or {@link Request#key}. */
-    public Subscription onRequestWithContext(BiFunction<? super Q, ? super Request, ? extends R> handler) {
-        return rpc.onRequest(name, request -> {
-            Q value = requests.decode(request.bytes(), request.key(), request::sender);
-            request.respond(responses.encode(request.key(), handler.apply(value, request)));
-        });
+    /**
+     * Registers the handler, which must {@link Request#respond} before it returns. If it does not, or if it throws, the
+     * sender receives an error. The handler may block: one member's requests to it are handled sequentially, and those from
+     * different members or to different handlers in parallel. A request sent from within a handler does not queue behind the
+     * requests that led to it, so handlers may wait for requests back to their callers.
+     *
+     * @throws IllegalStateException if a handler with this name is already registered
+     */
+    public Subscription onRequest(Consumer<? super Request<Q, R>> handler) {
+        return dispatcher.register(name, call -> handler.accept(new Request<>(call, requests, responses)));
     }
 
     /**
-     * See {@link Rpc#request(String, String, byte[], Duration)}.
+     * Sends a request to one member. It is delivered at most once. Requests from this node to one handler
+     * of one member are handled in order, if they are sent outside handlers or equally deep in a chain of requests.
      *
+     * @param request up to 16 MiB when encoded
+     * @param timeout up to an hour
+     * @return the response. Fails with {@link RpcException} if there is none, and otherwise like the futures of
+     *     {@link Grapevine}
      * @throws IllegalArgumentException if the codec cannot encode the request
      */
-    public CompletableFuture<R> request(String member, Q request, Duration timeout) {
-        return decode("", rpc.request(member, name, requests.encode("", request), timeout));
+    public CompletableFuture<Response<R>> request(String member, Q request, Duration timeout) {
+        return decode(null, dispatcher.request(member, name, "", requests.encode(null, request), timeout));
     }
 
     /** Like {@link #request(String, Object, Duration)}, with a timeout of 5 seconds. */
-    public CompletableFuture<R> request(String member, Q request) {
-        return decode("", rpc.request(member, name, requests.encode("", request)));
+    public CompletableFuture<Response<R>> request(String member, Q request) {
+        return request(member, request, DEFAULT_TIMEOUT);
     }
 
     /**
-     * See {@link Rpc#requestOwner(String, String, byte[], Duration)}; the ring has this method's name.
+     * Sends a request to the owner of a key in the {@link Grapevine#ring ring} that has this method's name, and retries with
+     * the next owner if that member fails or gives up the key. A member only handles requests for keys that it {@link
+     * Ring#owns}. One that fails may already have handled the request, so the handler should be idempotent. The request
+     * fails with {@code NOT_OWNER}, {@code NO_HANDLER} or {@code BUSY} only if no attempt can have been handled. The sender
+     * need not have opened the ring.
      *
+     * @param key 1 to 1024 bytes of UTF-8; available to the handler as {@link Request#key}
+     * @param request up to 16 MiB when encoded
+     * @param timeout for all attempts together, up to an hour
+     * @return the response; fails like {@link #request(String, Object, Duration)}
      * @throws IllegalArgumentException if the codec cannot encode the request
      */
-    public CompletableFuture<R> requestOwner(String key, Q request, Duration timeout) {
-        return decode(key, rpc.requestOwner(name, key, requests.encode(key, request), timeout));
+    public CompletableFuture<Response<R>> requestOwner(String key, Q request, Duration timeout) {
+        if (key.isEmpty()) throw new IllegalArgumentException("key must not be empty");
+        // Encoding would replace the surrogate, and the owner would see another key.
+        if (!Wire.isValidUnicode(key)) throw new IllegalArgumentException("key contains an unpaired surrogate");
+        if (Wire.utf8Size(key) > RpcMessage.MAX_KEY_BYTES)
+            return CompletableFuture.failedFuture(new RejectedException(
+                    "key must be at most " + RpcMessage.MAX_KEY_BYTES + " bytes of UTF-8: " + Wire.utf8Size(key)));
+        if (!timeout.isPositive())
+            return CompletableFuture.failedFuture(new RejectedException("timeout must be positive: " + timeout));
+        long nanos =
+                Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2); // avoids overflow; rejected later
+        return decode(
+                key, ownerRequests.send(name, key, requests.encode(key, request).clone(), nanos));
     }
 
     /** Like {@link #requestOwner(String, Object, Duration)}, with a timeout of 10 seconds. */
-    public CompletableFuture<R> requestOwner(String key, Q request) {
-        return decode(key, rpc.requestOwner(name, key, requests.encode(key, request)));
+    public CompletableFuture<Response<R>> requestOwner(String key, Q request) {
+        return requestOwner(key, request, DEFAULT_OWNER_TIMEOUT);
     }
 
-    private CompletableFuture<R> decode(String key, CompletableFuture<Response> pending) {
-        return pending.thenApply(response -> responses.decode(response.bytes(), key, response::member));
+    private CompletableFuture<Response<R>> decode(@Nullable String key, CompletableFuture<Response<byte[]>> pending) {
+        return pending.thenApply(response ->
+                new Response<>(response.member(), responses.decode(response.value(), key, response::member)));
     }
 }

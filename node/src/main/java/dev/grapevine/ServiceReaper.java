@@ -42,6 +42,7 @@ final class ServiceReaper {
 
     private final Grapevine node;
     private final Driver driver;
+    private final RpcMethod<String, String> failureAge;
     private final ServiceRegistry services;
     private final Map<String, Failure> failures = new HashMap<>(); // by member; guarded by this
     private final Map<String, ScheduledCheck> checks = new HashMap<>(); // at most one per member; guarded by this
@@ -50,11 +51,12 @@ final class ServiceReaper {
         this.node = node;
         this.driver = driver;
         this.services = services;
+        this.failureAge = node.rpc().method(HANDLER, Codec.STRING, Codec.STRING);
     }
 
     /** Registers the RPC handler that reports the age of a member's failure. */
     void registerHandler() {
-        node.rpc().onRequest(HANDLER, request -> request.respond(failedMillis(request.asString())));
+        failureAge.onRequest(request -> request.respond(failedMillis(request.value())));
     }
 
     private synchronized String failedMillis(String member) {
@@ -117,9 +119,9 @@ final class ServiceReaper {
                 .toList();
         failure.nextRequestNanos = driver.nowNanos() + (failure.requests < others.size() ? RETRY_NANOS : CHECK_NANOS);
         for (int i = 0; i < Math.min(PEERS_PER_REQUEST, others.size()); i++)
-            node.rpc()
-                    .request(others.get(failure.requests++ % others.size()).name(), HANDLER, owner)
-                    .thenAcceptAsync(response -> onAgeReceived(owner, failure, response.asString()), driver.executor());
+            failureAge
+                    .request(others.get(failure.requests++ % others.size()).name(), owner)
+                    .thenAcceptAsync(response -> onAgeReceived(owner, failure, response.value()), driver.executor());
     }
 
     private void onAgeReceived(String owner, Failure failure, String millis) {

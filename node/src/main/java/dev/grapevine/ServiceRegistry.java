@@ -61,11 +61,17 @@ public final class ServiceRegistry {
     private static final Check UNCONFIRMED = new Check(
             "_restart", "Restart", Health.CRITICAL, "the node has restarted and not registered this service again");
 
+    /** Unlike {@link Codec#STRING} it rejects nothing, so that a peer's bad bytes cannot fail a lookup. */
+    private static final Codec<String> TEXT =
+            Codec.of(text -> text.getBytes(StandardCharsets.UTF_8), bytes -> new String(bytes, StandardCharsets.UTF_8));
+
     private record NodeChecksChanged(String member) implements ListenerRegistry.InternalEvent {}
 
     private record ServiceChanged(String name) implements ListenerRegistry.InternalEvent {}
 
     private final Grapevine node;
+    private final NodeState<String> state;
+    private final NodeState<String> registrations; // by id
     private final ServiceReaper reaper;
     private final Set<String> registered = new HashSet<>(); // ids registered by this process; guarded by itself
     private boolean hasSetNodeChecks; // guarded by registered
@@ -75,6 +81,8 @@ public final class ServiceRegistry {
     ServiceRegistry(Grapevine node, Driver driver, ListenerRegistry listeners) {
         this.node = node;
         this.listeners = listeners;
+        this.state = node.state().nodeState(TEXT);
+        this.registrations = node.state().nodeState(PREFIX, TEXT);
         this.reaper = new ServiceReaper(node, driver, this);
         listeners.addCoalescing(
                 // Merging a rename would lose a name that the index may list.
@@ -131,7 +139,7 @@ public final class ServiceRegistry {
             String text = finisher.apply(ServiceCodec.format(service));
             synchronized (registered) {
                 registered.add(service.id());
-                return node.state().nodeState().put(PREFIX + service.id(), text);
+                return registrations.put(service.id(), text);
             }
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(e);
@@ -142,7 +150,7 @@ public final class ServiceRegistry {
     public CompletableFuture<WriteResult> deregister(String id) {
         synchronized (registered) {
             registered.remove(id);
-            return node.state().nodeState().remove(PREFIX + id);
+            return registrations.remove(id);
         }
     }
 
@@ -156,7 +164,6 @@ public final class ServiceRegistry {
         try {
             synchronized (registered) {
                 hasSetNodeChecks = true;
-                NodeState state = node.state().nodeState();
                 return checks.isEmpty()
                         ? state.remove(NODE_CHECKS)
                         : state.put(NODE_CHECKS, ServiceCodec.formatChecks(checks));
@@ -169,11 +176,7 @@ public final class ServiceRegistry {
     /** Returns the {@linkplain #setNodeChecks checks of a member}, sorted by id. */
     public List<Check> nodeChecks(String member) {
         if (!canBeMember(member)) return List.of();
-        return node.state()
-                .nodeState()
-                .getString(member, NODE_CHECKS)
-                .map(ServiceCodec::parseChecks)
-                .orElse(List.of());
+        return state.get(member, NODE_CHECKS).map(ServiceCodec::parseChecks).orElse(List.of());
     }
 
     /** Adds a listener that receives a member's name when its {@link #nodeChecks} change. */
@@ -187,11 +190,8 @@ public final class ServiceRegistry {
     /** Removes the services that only a previous process of this node registered. */
     private void removeStaleRegistrations() {
         synchronized (registered) {
-            for (String key : node.state().nodeState().of(node.name()).keySet())
-                if (key.startsWith(PREFIX) && !registered.contains(key.substring(PREFIX.length())))
-                    node.state().nodeState().remove(key);
-            if (!hasSetNodeChecks && !nodeChecks(node.name()).isEmpty())
-                node.state().nodeState().remove(NODE_CHECKS);
+            for (String id : registrations.keys(node.name())) if (!registered.contains(id)) registrations.remove(id);
+            if (!hasSetNodeChecks && !nodeChecks(node.name()).isEmpty()) state.remove(NODE_CHECKS);
         }
     }
 
@@ -242,7 +242,7 @@ public final class ServiceRegistry {
      * Adds a listener that receives a service's name whenever one of its instances is registered, deregistered or
      * changes health, or the instance's node changes status. If it falls behind, it gets each name once.
      */
-    public Subscription listen(Consumer<? super String> listener) {
+    public Subscription onChange(Consumer<? super String> listener) {
         return listeners.addCoalescing(
                 Coalescing.newest(ServiceChanged.class, ServiceChanged::name),
                 change -> true,
@@ -250,12 +250,12 @@ public final class ServiceRegistry {
     }
 
     private String textOf(String owner, String id) {
-        return node.state().nodeState().getString(owner, PREFIX + id).orElse("");
+        return registrations.get(owner, id).orElse("");
     }
 
     /** Returns the encoded services of a member, ascending by id. */
     private Map<String, String> textsOf(String owner) {
-        return canBeMember(owner) ? node.state().nodeState().stringsAfterPrefix(owner, PREFIX) : Map.of();
+        return canBeMember(owner) ? registrations.asMap(owner) : Map.of();
     }
 
     private static boolean canBeMember(String name) {

@@ -8,7 +8,6 @@ import dev.grapevine.topic.TopicEvent.Delivered;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +20,11 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
     private static final int HYSTERESIS_BYTES = 256 << 10;
     private static final int MESSAGES_PER_TASK =
             4_096; // then other listeners get a turn on an executor with few threads
+
+    /** Gets each message as a range of its batch's bytes. */
+    interface Receiver {
+        void onMessage(Delivered batch, long sequence, int offset, int length, Instant at);
+    }
 
     /** The batch that is being delivered. */
     private static final class Current {
@@ -39,7 +43,7 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
 
     private final long id;
     private final String topic;
-    private final Consumer<? super Topic.Message> listener;
+    private final Receiver receiver;
     private final Driver driver;
     private final long maxBytes;
     private volatile @Nullable Executor executor; // null before open() and after close()
@@ -55,10 +59,10 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
     private boolean isClosed;
 
     /** @param id unique in this process */
-    SubscriberQueue(long id, String topic, Consumer<? super Topic.Message> listener, Driver driver, long maxBytes) {
+    SubscriberQueue(long id, String topic, Receiver receiver, Driver driver, long maxBytes) {
         this.id = id;
         this.topic = topic;
-        this.listener = listener;
+        this.receiver = receiver;
         this.driver = driver;
         this.maxBytes = maxBytes;
     }
@@ -126,7 +130,7 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
                 if (next == null) return;
                 int length = next.cursor.next();
                 int offset = next.cursor.end() - length;
-                listener.accept(new Topic.Message(next.batch, next.nextSequence++, offset, length, next.at));
+                receiver.onMessage(next.batch, next.nextSequence++, offset, length, next.at);
             }
         } finally {
             synchronized (this) {

@@ -8,7 +8,6 @@ import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicEvent;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -21,29 +20,34 @@ import org.jspecify.annotations.Nullable;
  * A pub/sub topic. Messages are broadcast to all members over a spanning tree, at about one copy per member. Created by
  * {@link Grapevine#topic}; immutable and thread-safe.
  * <pre>{@code
- * Topic deploy = node.topic("deploy");
- * deploy.subscribe(message -> System.out.println(message.origin() + ": " + message.asString()));
+ * Topic<String> deploy = node.topic("deploy", Codec.STRING);
+ * deploy.onMessage(message -> System.out.println(message.origin() + ": " + message.value()));
  * deploy.publish("version 7");
  * }</pre>
+ *
+ * @param <T> the type of the messages
  */
-public final class Topic {
+public final class Topic<T> {
     /**
-     * A delivered message, from a peer or from this node. Immutable. It refers to its batch of up to 64 KiB, so to keep
-     * a few messages for long, keep their {@link #bytes}.
+     * A delivered message, from a peer or from this node. It refers to its batch of up to 64 KiB, so to keep a few
+     * messages for long, keep their {@link #value}.
      */
-    public static final class Message {
+    public static final class Message<T> {
         private final TopicEvent.Delivered batch;
         private final long sequence;
         private final int offset;
         private final int length;
         private final Instant at;
+        private final @Nullable T value; // null for bytes, which are copied only on demand
 
-        Message(TopicEvent.Delivered batch, long sequence, int offset, int length, Instant at) {
+        private Message(
+                TopicEvent.Delivered batch, long sequence, int offset, int length, Instant at, @Nullable T value) {
             this.batch = batch;
             this.sequence = sequence;
             this.offset = offset;
             this.length = length;
             this.at = at;
+            this.value = value;
         }
 
         /** Returns the name of the publisher. */
@@ -61,21 +65,22 @@ public final class Topic {
             return at;
         }
 
-        /** Returns a new copy of the payload. */
-        public byte[] bytes() {
-            return Arrays.copyOfRange(batch.messages().bytes(), offset, offset + length);
+        /**
+         * Returns what was published. Each listener gets its own decoded copy, also on the node that published it. With
+         * {@link Codec#BYTES}, each call makes a new one.
+         */
+        @SuppressWarnings("unchecked") // T is byte[]
+        public T value() {
+            return value != null
+                    ? value
+                    : (T) Arrays.copyOfRange(batch.messages().bytes(), offset, offset + length);
         }
 
-        /** Returns a read-only view of the payload, from position 0, without copying it. */
+        /** Returns a read-only view of the encoded value, from position 0, without copying it. */
         public ByteBuffer asByteBuffer() {
             return ByteBuffer.wrap(batch.messages().bytes())
                     .slice(offset, length)
                     .asReadOnlyBuffer();
-        }
-
-        /** Returns the payload decoded as UTF-8. */
-        public String asString() {
-            return new String(batch.messages().bytes(), offset, length, StandardCharsets.UTF_8);
         }
 
         @Override
@@ -92,11 +97,14 @@ public final class Topic {
      */
     public record Delivery(int received, int members) {}
 
-    /**
-     * A publisher's messages {@code first..last}, which a subscriber will never get. After an outage of about a day or
-     * more, even the range is unknown; the origin is then empty and both numbers are 0.
-     */
-    public record Loss(String origin, long first, long last) {}
+    /** Messages that a subscriber will never get; see {@link #onLost}. */
+    public sealed interface Loss {
+        /** The messages of the publisher {@code origin} with the sequence numbers {@code first..last}. */
+        record Range(String origin, long first, long last) implements Loss {}
+
+        /** Any messages of any publisher, or none. After an outage of about a day or more, nobody knows which. */
+        record Unknown() implements Loss {}
+    }
 
     /** A message that this node has published. */
     public static final class Publication {
@@ -191,18 +199,22 @@ public final class Topic {
 
     private final ListenerRegistry listeners;
     private final TopicRegistry registry;
-    private final PublisherId id; // the name and the settings for publishing
+    private final PublisherId id; // the name and the options; keeps the topic open, see OpenTopics
+    private final TopicOptions options;
+    private final CheckedCodec<T> codec;
     private volatile @Nullable PublishBuffer buffer; // saves a lookup per message
 
-    Topic(ListenerRegistry listeners, TopicRegistry registry, String name) {
-        this(listeners, registry, name, Guarantee.RELIABLE, 60_000);
-    }
-
-    private Topic(
-            ListenerRegistry listeners, TopicRegistry registry, String name, Guarantee guarantee, int retentionMillis) {
-        this.id = new PublisherId(name, "-", 0, guarantee, retentionMillis);
+    Topic(
+            ListenerRegistry listeners,
+            TopicRegistry registry,
+            PublisherId id,
+            TopicOptions options,
+            CheckedCodec<T> codec) {
         this.listeners = listeners;
         this.registry = registry;
+        this.id = id;
+        this.options = options;
+        this.codec = codec;
     }
 
     /** Returns the topic's name. */
@@ -210,34 +222,9 @@ public final class Topic {
         return id.topic();
     }
 
-    /** Returns the guarantee for messages published through this object. */
-    public Guarantee guarantee() {
-        return id.guarantee();
-    }
-
-    /**
-     * Returns this topic with another delivery guarantee for published messages; the default is {@link
-     * Guarantee#RELIABLE}.
-     */
-    public Topic withGuarantee(Guarantee guarantee) {
-        return new Topic(listeners, registry, name(), guarantee, id.retentionMillis());
-    }
-
-    /**
-     * Returns this topic with another retention window for published messages. Members keep a message for
-     * retransmission this long, as far as {@link Grapevine.Builder#topicBufferBytes} allows.
-     *
-     * @param retention up to one day; the default is one minute
-     */
-    public Topic withRetention(Duration retention) {
-        if (retention.isNegative() || retention.toMillis() > PublisherId.MAX_RETENTION_MILLIS)
-            throw new IllegalArgumentException("retention must be between zero and one day: " + retention);
-        return new Topic(listeners, registry, name(), guarantee(), (int) retention.toMillis());
-    }
-
-    /** Publishes a UTF-8 string; see {@link #publish(byte[])}. */
-    public CompletableFuture<Publication> publish(String text) {
-        return publish(text.getBytes(StandardCharsets.UTF_8));
+    /** Returns the options that the topic was opened with. */
+    public TopicOptions options() {
+        return options;
     }
 
     /**
@@ -250,9 +237,10 @@ public final class Topic {
      *     backpressure: it is delayed while a member or a subscriber is too far behind, for up to 10 seconds each, and
      *     while the network is slower than the publisher. Fails with {@link RejectedException} if a {@linkplain
      *     Grapevine.Builder#heapBytes buffer} of messages is waiting already
-     * @throws IllegalArgumentException above 64 MiB
+     * @throws IllegalArgumentException above 64 MiB, or if the codec cannot encode the value
      */
-    public CompletableFuture<Publication> publish(byte[] bytes) {
+    public CompletableFuture<Publication> publish(T value) {
+        byte[] bytes = codec.encode(null, value);
         for (PublishBuffer current = buffer; ; buffer = current = registry.buffer(id)) {
             CompletableFuture<Publication> result = current == null ? null : current.publish(bytes);
             if (result != null) return result;
@@ -263,13 +251,27 @@ public final class Topic {
      * Adds a listener for all future messages on this topic, each delivered once. Messages wait for it in its own
      * queue; see {@link Grapevine.Builder#heapBytes}. When that is half full, the topic's {@link Guarantee#RELIABLE} and
      * {@link Guarantee#FIFO} publishers on all members wait for it. If it has not caught up after 10 seconds they go on,
-     * and messages that do not fit are dropped and reported to {@link #onLost}.
+     * and messages that do not fit are dropped and reported to {@link #onLost}. A message that cannot be decoded is
+     * skipped, and reported to {@link Grapevine#onDecodingFailure}.
      */
-    public Subscription subscribe(Consumer<? super Message> listener) {
+    public Subscription onMessage(Consumer<? super Message<T>> listener) {
+        SubscriberQueue.Receiver receiver = (batch, sequence, offset, length, at) -> {
+            T value = null;
+            if (!codec.isBytes()) {
+                value = codec.decodeMessage(
+                        batch.messages().bytes(),
+                        offset,
+                        length,
+                        sequence,
+                        batch.publisher().origin());
+                if (value == null) return;
+            }
+            listener.accept(new Message<>(batch, sequence, offset, length, at, value));
+        };
         return listeners.add(
                 toString(),
                 event -> event instanceof TopicEvent.Delivered delivered && isThisTopic(delivered.publisher()),
-                registry.newSubscriberQueue(name(), listener),
+                registry.newSubscriberQueue(name(), receiver),
                 dropped -> {
                     if (dropped instanceof TopicEvent.Delivered batch)
                         listeners.publish(new Skipped(batch.publisher(), batch.firstSequence(), batch.lastSequence()));
@@ -288,8 +290,8 @@ public final class Topic {
                         || rangeOf(event) instanceof Skipped range && isThisTopic(range.publisher()),
                 event -> listener.accept(
                         rangeOf(event) instanceof Skipped range
-                                ? new Loss(range.publisher().origin(), range.first(), range.last())
-                                : new Loss("", 0, 0)));
+                                ? new Loss.Range(range.publisher().origin(), range.first(), range.last())
+                                : new Loss.Unknown()));
     }
 
     private boolean isThisTopic(PublisherId publisher) {

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,8 +62,8 @@ final class TopicRegistry {
         if (bytes.length > 0) spare.set(bytes);
     }
 
-    SubscriberQueue newSubscriberQueue(String topic, Consumer<? super Topic.Message> listener) {
-        return new SubscriberQueue(lastSubscriberId.incrementAndGet(), topic, listener, driver, bufferBytes);
+    SubscriberQueue newSubscriberQueue(String topic, SubscriberQueue.Receiver receiver) {
+        return new SubscriberQueue(lastSubscriberId.incrementAndGet(), topic, receiver, driver, bufferBytes);
     }
 
     /** Returns whether messages may be accepted on credit. If not, the machine rejects them and says why. */

@@ -11,7 +11,7 @@ class ClosedNodeIT {
     @Test
     void aWriteAfterCloseFailsItsFutureAndDoesNotThrow() {
         Grapevine node = Grapevine.start("a");
-        LwwMap map = node.state().lwwMap("config");
+        LwwMap<String> map = node.state().lwwMap("config", Codec.STRING);
         node.close();
 
         for (String key : new String[] {"first", "second"})

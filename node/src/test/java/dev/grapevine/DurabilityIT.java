@@ -23,8 +23,8 @@ class DurabilityIT {
         long generation;
         try (Grapevine first =
                 local("a").dataDirectory(directory).fsyncInterval(Duration.ZERO).start()) {
-            first.state().nodeState().put("role", "old").get(10, TimeUnit.SECONDS);
-            first.state().nodeState().put("role", "primary").get(10, TimeUnit.SECONDS);
+            first.state().nodeState(Codec.STRING).put("role", "old").get(10, TimeUnit.SECONDS);
+            first.state().nodeState(Codec.STRING).put("role", "primary").get(10, TimeUnit.SECONDS);
             first.gossip("not persisted").get(10, TimeUnit.SECONDS);
             generation = first.members().get(0).generation();
         }
@@ -35,7 +35,7 @@ class DurabilityIT {
                 restarted.awaitMembers(2, TIMEOUT);
                 eventually(
                         "b knows what a owns",
-                        () -> b.state().nodeState().getString("a", "role").equals(Optional.of("primary")));
+                        () -> b.state().nodeState(Codec.STRING).get("a", "role").equals(Optional.of("primary")));
                 assertThat(restarted.members().get(0).generation()).isGreaterThan(generation);
             }
             assertThat(received).isEmpty();
@@ -46,15 +46,19 @@ class DurabilityIT {
     void stateIsRestoredBeforeStartReturns(@TempDir Path directory) throws Exception {
         try (Grapevine first = local("a").dataDirectory(directory).start()) {
             for (int i = 0; i < 60; i++) // more than one restore batch
-            first.state().lwwMap("large").put("k" + i, new byte[50_000]).get(10, TimeUnit.SECONDS);
+            first.state()
+                        .lwwMap("large", Codec.BYTES)
+                        .put("k" + i, new byte[50_000])
+                        .get(10, TimeUnit.SECONDS);
             for (int i = 0; i < 100; i++)
-                first.state().nodeState().put("k" + i, "old").get(10, TimeUnit.SECONDS);
+                first.state().nodeState(Codec.STRING).put("k" + i, "old").get(10, TimeUnit.SECONDS);
             first.state().flush().get(10, TimeUnit.SECONDS);
         }
         try (Grapevine restarted = local("a").dataDirectory(directory).start()) {
             assertThat(restarted.state().status().size()).isEqualTo(160);
-            restarted.state().nodeState().put("k99", "new").get(10, TimeUnit.SECONDS);
-            assertThat(restarted.state().nodeState().getString("a", "k99")).contains("new");
+            restarted.state().nodeState(Codec.STRING).put("k99", "new").get(10, TimeUnit.SECONDS);
+            assertThat(restarted.state().nodeState(Codec.STRING).get("a", "k99"))
+                    .contains("new");
         }
     }
 
@@ -65,7 +69,11 @@ class DurabilityIT {
                     local("a").dataDirectory(directory).seeds(seed(b)).start()) {
                 a.awaitMembers(2, TIMEOUT);
                 for (int i = 0; i < 50; i++)
-                    (i % 2 == 0 ? a : b).state().lwwMap("l").put("k" + i, "v").get(10, TimeUnit.SECONDS);
+                    (i % 2 == 0 ? a : b)
+                            .state()
+                            .lwwMap("l", Codec.STRING)
+                            .put("k" + i, "v")
+                            .get(10, TimeUnit.SECONDS);
                 eventually(
                         "both have all",
                         () -> a.state().status().size() == 50
@@ -95,11 +103,11 @@ class DurabilityIT {
     @Test
     void aRestartRestoresNodeStateWithoutDeletedKeys(@TempDir Path directory) throws Exception {
         try (Grapevine first = local("a").dataDirectory(directory).start()) {
-            first.state().nodeState().put("role", "primary").get(10, TimeUnit.SECONDS);
-            first.state().nodeState().put("zone", "old").get(10, TimeUnit.SECONDS);
-            first.state().nodeState().put("zone", "east").get(10, TimeUnit.SECONDS);
-            first.state().nodeState().put("gone", "1").get(10, TimeUnit.SECONDS);
-            first.state().nodeState().remove("gone").get(10, TimeUnit.SECONDS);
+            first.state().nodeState(Codec.STRING).put("role", "primary").get(10, TimeUnit.SECONDS);
+            first.state().nodeState(Codec.STRING).put("zone", "old").get(10, TimeUnit.SECONDS);
+            first.state().nodeState(Codec.STRING).put("zone", "east").get(10, TimeUnit.SECONDS);
+            first.state().nodeState(Codec.STRING).put("gone", "1").get(10, TimeUnit.SECONDS);
+            first.state().nodeState(Codec.STRING).remove("gone").get(10, TimeUnit.SECONDS);
         }
         try (Grapevine b = local("b").start();
                 Grapevine restarted =
@@ -107,9 +115,9 @@ class DurabilityIT {
             restarted.awaitMembers(2, TIMEOUT);
             eventually(
                     "b has the node state of a",
-                    () -> b.state().nodeState().of("a").size() == 2);
-            assertThat(b.state().nodeState().getString("a", "role")).contains("primary");
-            assertThat(b.state().nodeState().getString("a", "zone")).contains("east");
+                    () -> b.state().nodeState(Codec.STRING).asMap("a").size() == 2);
+            assertThat(b.state().nodeState(Codec.STRING).get("a", "role")).contains("primary");
+            assertThat(b.state().nodeState(Codec.STRING).get("a", "zone")).contains("east");
         }
     }
 
@@ -121,12 +129,12 @@ class DurabilityIT {
                         .seeds(seed(a))
                         .start()) {
             b.awaitMembers(2, TIMEOUT);
-            a.state().lwwMap("config").put("mode", "blue").get(10, TimeUnit.SECONDS);
+            a.state().lwwMap("config", Codec.STRING).put("mode", "blue").get(10, TimeUnit.SECONDS);
             b.state().counter("visits").add(7).get(10, TimeUnit.SECONDS);
-            a.state().set("drained").add("rack-7").get(10, TimeUnit.SECONDS);
-            b.state().lwwMap("config").put("gone", "1").get(10, TimeUnit.SECONDS);
+            a.state().set("drained", Codec.STRING).add("rack-7").get(10, TimeUnit.SECONDS);
+            b.state().lwwMap("config", Codec.STRING).put("gone", "1").get(10, TimeUnit.SECONDS);
             b.state()
-                    .lwwMap("config")
+                    .lwwMap("config", Codec.STRING)
                     .remove("gone")
                     .get(10, TimeUnit.SECONDS)
                     .replicatedToAll()
@@ -134,25 +142,29 @@ class DurabilityIT {
             eventually(
                     "both have all",
                     () -> a.state().counter("visits").value() == 7
-                            && b.state().set("drained").contains("rack-7"));
+                            && b.state().set("drained", Codec.STRING).contains("rack-7"));
             eventually(
                     "and the first",
-                    () -> b.state().lwwMap("config").getString("mode").isPresent());
+                    () -> b.state().lwwMap("config", Codec.STRING).get("mode").isPresent());
         }
         try (Grapevine b = local("b").dataDirectory(directory.resolve("b")).start()) {
             eventually("b alone knows it all", () -> b.state().counter("visits").value() == 7);
             eventually(
                     "what a wrote too",
-                    () -> b.state().lwwMap("config").getString("mode").equals(Optional.of("blue")));
-            assertThat(b.state().set("drained").contains("rack-7")).isTrue();
-            assertThat(b.state().lwwMap("config").getString("gone")).isEmpty();
+                    () -> b.state().lwwMap("config", Codec.STRING).get("mode").equals(Optional.of("blue")));
+            assertThat(b.state().set("drained", Codec.STRING).contains("rack-7"))
+                    .isTrue();
+            assertThat(b.state().lwwMap("config", Codec.STRING).get("gone")).isEmpty();
             try (Grapevine c = local("c").seeds(seed(b)).start()) {
                 eventually(
                         "and gives it to a new node",
                         () -> c.state().counter("visits").value() == 7);
                 eventually(
                         "all of it",
-                        () -> c.state().lwwMap("config").getString("mode").isPresent());
+                        () -> c.state()
+                                .lwwMap("config", Codec.STRING)
+                                .get("mode")
+                                .isPresent());
             }
         }
     }

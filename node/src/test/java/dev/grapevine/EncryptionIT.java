@@ -58,7 +58,8 @@ class EncryptionIT {
                 Grapevine c = local("c").encryptionKey(key(1)).seeds(seed(a)).start()) {
             List<Grapevine> all = List.of(a, b, c);
             for (Grapevine node : all) node.awaitMembers(3, TIMEOUT);
-            for (Grapevine node : all) node.rpc().onRequest("read", request -> {});
+            for (Grapevine node : all)
+                node.rpc().method("read", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
             for (Grapevine node : all) node.keyring().install(key(2)).get();
             for (Grapevine node : all) {
                 node.keyring().use(key(2)).get();
@@ -73,7 +74,10 @@ class EncryptionIT {
                 for (Grapevine node : all)
                     for (Grapevine other : all)
                         if (!other.name().equals(node.name()))
-                            node.rpc().request(other.name(), "read", "").get();
+                            node.rpc()
+                                    .method("read", Codec.STRING, Codec.STRING)
+                                    .request(other.name(), "")
+                                    .get();
             for (Grapevine node : all) node.keyring().remove(key(1)).get();
             BlockingQueue<String> received = rumors(c);
             a.gossip("all new");

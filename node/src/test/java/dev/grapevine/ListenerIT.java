@@ -27,8 +27,8 @@ class ListenerIT {
     void aSubscriberThatThrowsGetsTheRestOfItsBatch() throws Exception {
         try (Grapevine a = local("a").start()) {
             CountDownLatch received = new CountDownLatch(1_000);
-            Topic topic = a.topic("t");
-            topic.subscribe(message -> {
+            Topic<String> topic = a.topic("t", Codec.STRING);
+            topic.onMessage(message -> {
                 received.countDown();
                 if (message.sequence() == 500) throw new IllegalStateException("expected by this test");
             });
@@ -42,9 +42,10 @@ class ListenerIT {
         try (Grapevine a = local("a").start()) {
             CompletableFuture<Void> slow = new CompletableFuture<>();
             CompletableFuture<String> changed = new CompletableFuture<>();
-            a.services().listen(changed::complete);
-            a.topic("t").subscribe(message -> slow.join());
-            for (int i = 0; i < 17_000; i++) a.topic("t").publish("").join();
+            a.services().onChange(changed::complete);
+            a.topic("t", Codec.STRING).onMessage(message -> slow.join());
+            for (int i = 0; i < 17_000; i++)
+                a.topic("t", Codec.STRING).publish("").join();
             a.services().register(Service.named("web")).join();
             assertThat(changed.get(20, TimeUnit.SECONDS)).isEqualTo("web");
             slow.complete(null);
@@ -73,10 +74,13 @@ class ListenerIT {
                 Grapevine b = local("b").seeds(seed(a)).start()) {
             a.awaitMembers(2, TIMEOUT);
             b.awaitMembers(2, TIMEOUT);
-            a.onQuery(request -> request.respond("here"));
+            a.query("who", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("here"));
             BlockingQueue<Integer> responseCounts = new LinkedBlockingQueue<>();
-            b.onRumor(rumor ->
-                    responseCounts.add(b.query("who").send().join().responses().size()));
+            b.onRumor(rumor -> responseCounts.add(b.query("who", Codec.STRING, Codec.STRING)
+                    .send("")
+                    .join()
+                    .responses()
+                    .size()));
             b.gossip("go");
             assertThat(responseCounts.poll(20, TimeUnit.SECONDS)).isEqualTo(1);
         }
@@ -86,9 +90,11 @@ class ListenerIT {
     void aQueryEndsWhenItsNodeIsClosedOrKilled() {
         for (boolean graceful : new boolean[] {true, false}) {
             Grapevine a = local("a").start();
-            a.onQuery(request -> {}); // without a response, the query runs until its timeout
-            CompletableFuture<Query.Result> result =
-                    a.query("slow").timeout(Duration.ofMinutes(30)).send();
+            a.query("slow", Codec.STRING, Codec.STRING)
+                    .onRequest(request -> {}); // without a response, the query runs until its timeout
+            CompletableFuture<Query.Result<String>> result = a.query("slow", Codec.STRING, Codec.STRING)
+                    .timeout(Duration.ofMinutes(30))
+                    .send("");
             if (graceful) a.close();
             else a.kill();
             assertThatThrownBy(() -> result.get(10, TimeUnit.SECONDS))
@@ -113,16 +119,27 @@ class ListenerIT {
         Runnable recordThread = () -> threads.add(Thread.currentThread().getName());
         try (Grapevine a = local("a").executor(Runnable::run).start();
                 Grapevine b = local("b").seeds(seed(a)).start()) {
-            a.rpc().onRequest("echo", request -> recordThread.run());
-            a.topic("t").subscribe(message -> recordThread.run());
-            a.state().lwwMap("m").listen("", change -> recordThread.run());
+            a.rpc().method("echo", Codec.STRING, Codec.STRING).onRequest(request -> {
+                recordThread.run();
+                request.respond("");
+            });
+            a.topic("t", Codec.STRING).onMessage(message -> recordThread.run());
+            a.state().lwwMap("m", Codec.STRING).onChange(change -> recordThread.run());
             a.awaitMembers(2, TIMEOUT);
             b.awaitMembers(2, TIMEOUT);
 
             for (int i = 0; i < 1_000; i++) {
-                b.rpc().request("a", "echo", "", TIMEOUT).thenRun(recordThread).get();
-                a.topic("t").publish("").thenRun(recordThread).get();
-                a.state().lwwMap("m").put("k", "v" + i).thenRun(recordThread).get();
+                b.rpc()
+                        .method("echo", Codec.STRING, Codec.STRING)
+                        .request("a", "", TIMEOUT)
+                        .thenRun(recordThread)
+                        .get();
+                a.topic("t", Codec.STRING).publish("").thenRun(recordThread).get();
+                a.state()
+                        .lwwMap("m", Codec.STRING)
+                        .put("k", "v" + i)
+                        .thenRun(recordThread)
+                        .get();
             }
         }
 

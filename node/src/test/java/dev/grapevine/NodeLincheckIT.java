@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class NodeLincheckIT {
     public static class Node {
         final Grapevine node = Clusters.local("a").start();
-        final LwwMap map = node.state().lwwMap("map");
+        final LwwMap<String> map = node.state().lwwMap("map", Codec.STRING);
 
         @Validate
         public void tearDown() {
@@ -36,7 +36,7 @@ class NodeLincheckIT {
 
         @Operation
         public String get() {
-            return map.getString("key").orElse(null);
+            return map.get("key").orElse(null);
         }
 
         @Operation
@@ -87,7 +87,7 @@ class NodeLincheckIT {
 
         @Operation
         public void read() {
-            map.getString("first");
+            map.get("first");
             node.members();
         }
 

@@ -22,14 +22,15 @@ public final class NodeWriter {
                 .profile(Profile.LOCAL)
                 .dataDirectory(Path.of(arguments[0]))
                 .start();
-        LwwMap shared = node.state().lwwMap("shared");
-        int step = number(node.state().nodeState().getString("victim", "step").orElse("0"));
+        LwwMap<String> shared = node.state().lwwMap("shared", Codec.STRING);
+        int step = number(
+                node.state().nodeState(Codec.STRING).get("victim", "step").orElse("0"));
         StringJoiner found = new StringJoiner(" ");
         found.add(Long.toString(node.members().getFirst().generation()));
         found.add(Integer.toString(step))
                 .add(Long.toString(node.state().counter("steps").value()));
         for (int key = 0; key < KEYS; key++) {
-            int last = number(shared.getString("k" + key).orElse("0"));
+            int last = number(shared.get("k" + key).orElse("0"));
             found.add(Integer.toString(last));
             step = Math.max(step, last);
         }
@@ -38,7 +39,7 @@ public final class NodeWriter {
         while (true) {
             for (int i = 0; i < STEPS_PER_FLUSH; i++) {
                 String text = Integer.toString(++step);
-                node.state().nodeState().put("step", text).get();
+                node.state().nodeState(Codec.STRING).put("step", text).get();
                 shared.put("k" + step % KEYS, text).get();
                 node.state().counter("steps").add(1).get();
             }

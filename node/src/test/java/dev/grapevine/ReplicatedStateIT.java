@@ -48,22 +48,20 @@ class ReplicatedStateIT {
     void nodeStateReplicatesAndReachesListeners() throws Exception {
         CompletableFuture<String> changes = new CompletableFuture<>();
         b.state()
-                .nodeState()
-                .listen(
-                        "ro",
-                        change -> changes.complete(change.owner() + " " + change.key() + "=" + change.asString()));
-        ReplicationResult result = replicate(a.state().nodeState().put("role", "primary"));
+                .nodeState(Codec.STRING)
+                .onChange("ro", change -> changes.complete(change.owner() + " " + change.key() + "=" + change.value()));
+        ReplicationResult result = replicate(a.state().nodeState(Codec.STRING).put("role", "primary"));
         assertThat(result.members()).containsExactly("a", "b");
         assertThat(result.count()).isEqualTo(2);
-        assertThat(b.state().nodeState().getString("a", "role")).contains("primary");
+        assertThat(b.state().nodeState(Codec.STRING).get("a", "role")).contains("primary");
         assertThat(changes.get(20, TimeUnit.SECONDS)).isEqualTo("a role=primary");
-        replicate(a.state().nodeState().remove("role"));
-        assertThat(b.state().nodeState().of("a")).isEmpty();
+        replicate(a.state().nodeState(Codec.STRING).remove("role"));
+        assertThat(b.state().nodeState(Codec.STRING).asMap("a")).isEmpty();
     }
 
     @Test
     void writesOfOneBatchKeepTheirOrderAndNeitherFailNorBlockEachOther() throws Exception {
-        LwwMap map = a.state().lwwMap("x");
+        LwwMap<String> map = a.state().lwwMap("x", Codec.STRING);
         Field driver = Grapevine.class.getDeclaredField("driver");
         driver.setAccessible(true);
         // On the event loop, so that it cannot take the batch in between.
@@ -75,21 +73,21 @@ class ReplicatedStateIT {
         });
         results.getFirst().get(20, TimeUnit.SECONDS);
         assertThatThrownBy(results.getLast()::join).hasMessageContaining("counter delta must be at most");
-        assertThat(map.getString("k")).contains("2");
+        assertThat(map.get("k")).contains("2");
     }
 
     @Test
     void aThreadReadsItsOwnWriteWithoutWaitingForItsFuture() {
-        LwwMap map = a.state().lwwMap("own");
+        LwwMap<String> map = a.state().lwwMap("own", Codec.STRING);
         for (int i = 0; i < 200; i++) {
             map.put("k", "v" + i);
-            assertThat(map.getString("k")).contains("v" + i);
+            assertThat(map.get("k")).contains("v" + i);
         }
     }
 
     @Test
     void aKeyThatPeersCouldNotDecodeIsRejected() {
-        assertThatThrownBy(a.state().lwwMap("m").put("half \uD83D", "v")::join)
+        assertThatThrownBy(a.state().lwwMap("m", Codec.STRING).put("half \uD83D", "v")::join)
                 .hasMessageContaining("unpaired surrogate");
     }
 
@@ -97,21 +95,21 @@ class ReplicatedStateIT {
     void readsDoNotNeedTheEventLoop() throws Exception {
         ReplicatedState state = a.state();
         CompletableFuture.allOf(
-                        state.lwwMap("x").put("k", "l"),
-                        state.multiValueMap("x").put("k", "m"),
-                        state.set("x").add("k"),
+                        state.lwwMap("x", Codec.STRING).put("k", "l"),
+                        state.multiValueMap("x", Codec.STRING).put("k", "m"),
+                        state.set("x", Codec.STRING).add("k"),
                         state.counter("x").add(3),
-                        state.nodeState().put("k", "n"))
+                        state.nodeState(Codec.STRING).put("k", "n"))
                 .join();
         Field driver = Grapevine.class.getDeclaredField("driver");
         driver.setAccessible(true);
         Runnable reads = () -> {
-            assertThat(state.lwwMap("x").getString("k")).contains("l");
-            assertThat(state.lwwMap("x").keys()).containsExactly("k");
-            assertThat(state.multiValueMap("x").get("k").asStrings()).containsExactly("m");
-            assertThat(state.set("x").contains("k")).isTrue();
+            assertThat(state.lwwMap("x", Codec.STRING).get("k")).contains("l");
+            assertThat(state.lwwMap("x", Codec.STRING).keys()).containsExactly("k");
+            assertThat(state.multiValueMap("x", Codec.STRING).get("k").values()).containsExactly("m");
+            assertThat(state.set("x", Codec.STRING).contains("k")).isTrue();
             assertThat(state.counter("x").value()).isEqualTo(3);
-            assertThat(state.nodeState().of("a")).containsOnlyKeys("k");
+            assertThat(state.nodeState(Codec.STRING).asMap("a")).containsOnlyKeys("k");
             assertThat(state.status().size()).isEqualTo(5);
         };
         // The loop is blocked until another thread has done the reads.
@@ -125,47 +123,47 @@ class ReplicatedStateIT {
     void aReadSeesACompletedWriteAndAListenersChange() throws Exception {
         int writes = 500;
         CompletableFuture<Void> allSeen = new CompletableFuture<>();
-        LwwMap remote = b.state().lwwMap("x");
-        remote.listen("", change -> {
-            int changed = Integer.parseInt(String.valueOf(change.asString()));
-            if (Integer.parseInt(remote.getString("k").orElse("0")) < changed)
+        LwwMap<String> remote = b.state().lwwMap("x", Codec.STRING);
+        remote.onChange(change -> {
+            int changed = Integer.parseInt(String.valueOf(change.value()));
+            if (Integer.parseInt(remote.get("k").orElse("0")) < changed)
                 allSeen.completeExceptionally(new AssertionError("the listener could not read " + changed));
             if (changed == writes) allSeen.complete(null);
         });
-        LwwMap local = a.state().lwwMap("x");
+        LwwMap<String> local = a.state().lwwMap("x", Codec.STRING);
         for (int i = 1; i <= writes; i++) {
             local.put("k", Integer.toString(i)).join();
-            assertThat(local.getString("k")).contains(Integer.toString(i));
+            assertThat(local.get("k")).contains(Integer.toString(i));
         }
         allSeen.get(20, TimeUnit.SECONDS);
     }
 
     @Test
     void nodeStateIsDeletedWhenItsNodeLeaves() throws Exception {
-        replicate(b.state().nodeState().put("load", "3"));
-        assertThat(a.state().nodeState().getString("b", "load")).contains("3");
+        replicate(b.state().nodeState(Codec.STRING).put("load", "3"));
+        assertThat(a.state().nodeState(Codec.STRING).get("b", "load")).contains("3");
         CompletableFuture<String> gone = new CompletableFuture<>();
-        a.state().nodeState().listen("", change -> {
-            if (change.bytes() == null) gone.complete(change.owner());
+        a.state().nodeState(Codec.STRING).onChange(change -> {
+            if (change.value() == null) gone.complete(change.owner());
         });
         b.close();
         assertThat(gone.get(20, TimeUnit.SECONDS)).isEqualTo("b");
-        assertThat(a.state().nodeState().of("b")).isEmpty();
+        assertThat(a.state().nodeState(Codec.STRING).asMap("b")).isEmpty();
     }
 
     @Test
     void collectionsAreTheSameOnBothNodes() throws Exception {
         replicate(a.state().counter("visits").add(5));
         replicate(b.state().counter("visits").add(-2));
-        replicate(a.state().set("drained").add("rack-1"));
-        replicate(b.state().set("drained").add("rack-2"));
-        replicate(b.state().set("drained").remove("rack-1"));
-        replicate(a.state().lwwMap("config").put("mode", "blue"));
-        replicate(b.state().lwwMap("config").put("mode", "green"));
+        replicate(a.state().set("drained", Codec.STRING).add("rack-1"));
+        replicate(b.state().set("drained", Codec.STRING).add("rack-2"));
+        replicate(b.state().set("drained", Codec.STRING).remove("rack-1"));
+        replicate(a.state().lwwMap("config", Codec.STRING).put("mode", "blue"));
+        replicate(b.state().lwwMap("config", Codec.STRING).put("mode", "green"));
         for (Grapevine node : List.of(a, b)) {
             assertThat(node.state().counter("visits").value()).isEqualTo(3);
-            assertThat(node.state().set("drained").elements()).containsExactly("rack-2");
-            assertThat(node.state().lwwMap("config").getString("mode")).contains("green");
+            assertThat(node.state().set("drained", Codec.STRING).elements()).containsExactly("rack-2");
+            assertThat(node.state().lwwMap("config", Codec.STRING).get("mode")).contains("green");
         }
         assertThat(a.state().status().digest()).isEqualTo(b.state().status().digest());
     }
@@ -173,15 +171,17 @@ class ReplicatedStateIT {
     @Test
     void listenersReceiveChangesOfMapsAndSetsFromOtherNodes() throws Exception {
         BlockingQueue<String> changes = new LinkedBlockingQueue<>();
-        b.state().lwwMap("config").listen("mode", change -> changes.add(change.key() + "=" + change.asString()));
         b.state()
-                .set("drained")
-                .listen(change -> changes.add(change.element() + (change.present() ? " comes" : " goes")));
-        replicate(a.state().lwwMap("config").put("mode", "blue"));
-        replicate(a.state().lwwMap("config").put("other", "1"));
-        replicate(a.state().lwwMap("config").remove("mode"));
-        replicate(a.state().set("drained").add("rack-1"));
-        replicate(a.state().set("drained").remove("rack-1"));
+                .lwwMap("config", Codec.STRING)
+                .onChange("mode", change -> changes.add(change.key() + "=" + change.value()));
+        b.state()
+                .set("drained", Codec.STRING)
+                .onChange(change -> changes.add(change.element() + (change.present() ? " comes" : " goes")));
+        replicate(a.state().lwwMap("config", Codec.STRING).put("mode", "blue"));
+        replicate(a.state().lwwMap("config", Codec.STRING).put("other", "1"));
+        replicate(a.state().lwwMap("config", Codec.STRING).remove("mode"));
+        replicate(a.state().set("drained", Codec.STRING).add("rack-1"));
+        replicate(a.state().set("drained", Codec.STRING).remove("rack-1"));
         for (String expected : List.of("mode=blue", "mode=null", "rack-1 comes", "rack-1 goes"))
             assertThat(changes.poll(10, TimeUnit.SECONDS)).isEqualTo(expected);
     }
@@ -189,22 +189,24 @@ class ReplicatedStateIT {
     @Test
     void aListenerToOneKeyReceivesItsChangesOnceAndInOrder() throws Exception {
         BlockingQueue<String> changes = new LinkedBlockingQueue<>();
-        b.state().nodeState().listenToKey("step", change -> changes.add(change.owner() + " step=" + change.asString()));
-        b.state().nodeState().listenToKey("b", "step", change -> changes.add("b's own=" + change.asString()));
         b.state()
-                .multiValueMap("carts")
-                .listenToKey(
-                        "al", change -> changes.add("al=" + change.current().asStrings()));
-        b.state().lwwMap("config").listenToKey("mode", change -> changes.add("mode=" + change.asString()));
+                .nodeState(Codec.STRING)
+                .onKeyChange("step", change -> changes.add(change.owner() + " step=" + change.value()));
+        b.state().nodeState(Codec.STRING).onKeyChange("b", "step", change -> changes.add("b's own=" + change.value()));
+        b.state()
+                .multiValueMap("carts", Codec.STRING)
+                .onKeyChange(
+                        "al", change -> changes.add("al=" + change.current().values()));
+        b.state().lwwMap("config", Codec.STRING).onKeyChange("mode", change -> changes.add("mode=" + change.value()));
         for (int step = 1; step <= 3; step++) {
-            replicate(a.state().nodeState().put("steps", "no"));
-            replicate(a.state().nodeState().put("step", Integer.toString(step)));
+            replicate(a.state().nodeState(Codec.STRING).put("steps", "no"));
+            replicate(a.state().nodeState(Codec.STRING).put("step", Integer.toString(step)));
         }
-        replicate(a.state().multiValueMap("carts").put("alice", "no"));
-        replicate(a.state().multiValueMap("carts").put("al", "apple"));
-        replicate(a.state().lwwMap("config").put("model", "no"));
-        replicate(a.state().lwwMap("config").put("mode", "blue"));
-        replicate(b.state().nodeState().put("step", "4"));
+        replicate(a.state().multiValueMap("carts", Codec.STRING).put("alice", "no"));
+        replicate(a.state().multiValueMap("carts", Codec.STRING).put("al", "apple"));
+        replicate(a.state().lwwMap("config", Codec.STRING).put("model", "no"));
+        replicate(a.state().lwwMap("config", Codec.STRING).put("mode", "blue"));
+        replicate(b.state().nodeState(Codec.STRING).put("step", "4"));
         List<String> received = new ArrayList<>();
         for (int i = 0; i < 7; i++) received.add(changes.poll(10, TimeUnit.SECONDS));
         assertThat(received) // there is an order within one listener, but none between listeners
@@ -215,14 +217,14 @@ class ReplicatedStateIT {
 
     @Test
     void aNodeReportsThatAllMembersHaveAllWrites() throws Exception {
-        a.state().nodeState().put("role", "primary").get(20, TimeUnit.SECONDS);
+        a.state().nodeState(Codec.STRING).put("role", "primary").get(20, TimeUnit.SECONDS);
         CompletableFuture<Convergence> all = new CompletableFuture<>();
         a.state().status().onConvergence(now -> {
             if (now.upToDate() == 2 && now.lagNanos() == 0) all.complete(now);
         });
         a.state().counter("visits").add(1).get(20, TimeUnit.SECONDS);
         assertThat(all.get(20, TimeUnit.SECONDS).fraction()).isEqualTo(1);
-        assertThat(b.state().nodeState().getString("a", "role")).contains("primary");
+        assertThat(b.state().nodeState(Codec.STRING).get("a", "role")).contains("primary");
         assertThat(a.state().status().convergence().upToDate()).isEqualTo(2);
     }
 
@@ -230,7 +232,7 @@ class ReplicatedStateIT {
     void aCounterListenerReceivesChangesFromEveryNode() throws Exception {
         BlockingQueue<Long> changes = new LinkedBlockingQueue<>();
         replicate(a.state().counter("visits").add(1));
-        b.state().counter("visits").listen(changes::add);
+        b.state().counter("visits").onChange(changes::add);
         replicate(a.state().counter("others").add(7));
         replicate(a.state().counter("visits").add(5));
         assertThat(changes.poll(10, TimeUnit.SECONDS)).isEqualTo(6);
@@ -240,33 +242,33 @@ class ReplicatedStateIT {
 
     @Test
     void aWriteReplacesTheValuesThatItsWriterHasSeen() throws Exception {
-        MultiValueMap here = a.state().multiValueMap("carts");
+        MultiValueMap<String> here = a.state().multiValueMap("carts", Codec.STRING);
         replicate(here.put("alice", "apple"));
-        MultiValueMap.Read before = here.get("alice");
+        MultiValueMap.Read<String> before = here.get("alice");
         replicate(here.put("alice", "banana"));
-        replicate(b.state()
-                .multiValueMap("carts")
-                .put("alice", "cherry".getBytes(java.nio.charset.StandardCharsets.UTF_8), before));
-        assertThat(here.get("alice").asStrings()).containsExactlyInAnyOrder("banana", "cherry");
-        replicate(here.put("alice", "both".getBytes(java.nio.charset.StandardCharsets.UTF_8), here.get("alice")));
-        assertThat(b.state().multiValueMap("carts").get("alice").asStrings()).containsExactly("both");
+        replicate(b.state().multiValueMap("carts", Codec.STRING).put("alice", "cherry", before));
+        assertThat(here.get("alice").values()).containsExactlyInAnyOrder("banana", "cherry");
+        replicate(here.put("alice", "both", here.get("alice")));
+        assertThat(b.state().multiValueMap("carts", Codec.STRING).get("alice").values())
+                .containsExactly("both");
     }
 
     @Test
     void aLargeValueReplicatesAndAnOversizedOneIsRejected() throws Exception {
         byte[] large = new byte[1 << 20];
         new java.util.Random(1).nextBytes(large);
-        replicate(a.state().nodeState().put("model", large));
-        assertThat(b.state().nodeState().get("a", "model").orElseThrow()).isEqualTo(large);
+        replicate(a.state().nodeState(Codec.BYTES).put("model", large));
+        assertThat(b.state().nodeState(Codec.STRING).get("a", "model").orElseThrow())
+                .isEqualTo(large);
         assertThatThrownBy(() -> a.state()
-                        .nodeState()
+                        .nodeState(Codec.BYTES)
                         .put("model", new byte[(16 << 20) + 1])
                         .join())
                 .hasMessageContaining("the limit is 16777216");
         CompletableFuture<WriteResult> rejected =
-                a.state().nodeState().put("x".repeat(256), "y"); // does not throw here
+                a.state().nodeState(Codec.STRING).put("x".repeat(256), "y"); // does not throw here
         assertThatThrownBy(rejected::join).hasMessageContaining("the limit is 255");
-        assertThatThrownBy(() -> a.state().multiValueMap("x".repeat(128)))
+        assertThatThrownBy(() -> a.state().multiValueMap("x".repeat(128), Codec.STRING))
                 .hasMessageContaining("128 bytes of UTF-8, the limit is 127");
     }
 }

@@ -8,7 +8,6 @@ import dev.grapevine.ring.Assignments;
 import dev.grapevine.ring.Deadline;
 import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.ring.RingEvent.Changed;
-import dev.grapevine.ring.RingSettings;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.Interleavings;
 import java.lang.reflect.Proxy;
@@ -27,7 +26,7 @@ class RingLincheckIT {
         Changed revoked = change(Assignment.NONE, 1);
         Interleavings.explore(threads -> {
             var released = new AtomicBoolean();
-            var ring = share(new Ring("ring", driver(threads, released)));
+            var ring = share(new Ring("ring", RingOptions.DEFAULT, driver(threads, released)));
             ring.onRenewed(Deadline.NEVER);
             ring.onChanged(assigned);
             threads.execute(() -> ring.onChanged(revoked));
@@ -41,7 +40,7 @@ class RingLincheckIT {
     }
 
     private static Changed change(Assignment owned, long revocation) {
-        return new Changed("ring", RingSettings.DEFAULT, OwnerTable.EMPTY, owned, revocation, false, "", "");
+        return new Changed("ring", OwnerTable.EMPTY, owned, revocation, false, "", "");
     }
 
     /** The only command that the ring posts here is the release. */

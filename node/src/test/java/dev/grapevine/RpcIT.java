@@ -19,28 +19,38 @@ class RpcIT {
         try (Grapevine a = Grapevine.start("a");
                 Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
             List<Integer> sizes = new CopyOnWriteArrayList<>();
-            b.rpc().onRequest("size", request -> {
-                sizes.add(request.bytes().length);
-                request.respond(request.sender() + " " + request.bytes().length);
+            b.rpc().method("size", Codec.BYTES, Codec.STRING).onRequest(request -> {
+                sizes.add(request.value().length);
+                request.respond(request.sender() + " " + request.value().length);
             });
-            b.rpc().onRequest("echo", request -> request.respond(request.bytes()));
+            b.rpc().method("echo", Codec.BYTES, Codec.BYTES).onRequest(request -> request.respond(request.value()));
             a.awaitMembers(2, Duration.ofSeconds(20));
             byte[] largest = new byte[16 << 20];
             assertThat(a.rpc()
-                            .request("b", "echo", largest, Duration.ofSeconds(60))
+                            .method("echo", Codec.BYTES, Codec.BYTES)
+                            .request("b", largest, Duration.ofSeconds(60))
                             .join()
-                            .bytes())
+                            .value())
                     .isEqualTo(largest);
-            List<CompletableFuture<Response>> responses = new ArrayList<>();
+            List<CompletableFuture<Response<String>>> responses = new ArrayList<>();
             for (int size : List.of(1, 3_000_000, 0, 70_000, 5))
-                responses.add(a.rpc().request("b", "size", new byte[size], Duration.ofSeconds(60)));
-            assertThat(responses.stream().map(response -> response.join().asString()))
+                responses.add(a.rpc()
+                        .method("size", Codec.BYTES, Codec.STRING)
+                        .request("b", new byte[size], Duration.ofSeconds(60)));
+            assertThat(responses.stream().map(response -> response.join().value()))
                     .containsExactly("a 1", "a 3000000", "a 0", "a 70000", "a 5");
             assertThat(sizes).containsExactly(1, 3_000_000, 0, 70_000, 5);
-            assertThatThrownBy(() -> a.rpc().request("b", "none", "").join())
+            assertThatThrownBy(() -> a.rpc()
+                            .method("none", Codec.STRING, Codec.STRING)
+                            .request("b", "")
+                            .join())
                     .hasCauseInstanceOf(RpcException.class)
                     .hasMessageContaining("b has no such handler: none");
-            assertThatThrownBy(() -> a.rpc().request("c", "size", "").join()).hasMessageContaining("unknown member: c");
+            assertThatThrownBy(() -> a.rpc()
+                            .method("size", Codec.STRING, Codec.STRING)
+                            .request("c", "")
+                            .join())
+                    .hasMessageContaining("unknown member: c");
         }
     }
 
@@ -49,24 +59,43 @@ class RpcIT {
         try (Grapevine a = Grapevine.start("a");
                 Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
             for (Grapevine node : List.of(a, b)) {
-                node.rpc().onRequest("echo", request -> request.respond(request.bytes()));
                 node.rpc()
-                        .onRequest(
-                                "back",
-                                request -> request.respond(node.rpc()
-                                        .request(request.sender(), "echo", request.bytes())
-                                        .join()
-                                        .bytes()));
+                        .method("echo", Codec.BYTES, Codec.BYTES)
+                        .onRequest(request -> request.respond(request.value()));
+                node.rpc()
+                        .method("back", Codec.BYTES, Codec.BYTES)
+                        .onRequest(request -> request.respond(node.rpc()
+                                .method("echo", Codec.BYTES, Codec.BYTES)
+                                .request(request.sender(), request.value())
+                                .join()
+                                .value()));
                 node.awaitMembers(2, Duration.ofSeconds(20));
             }
             for (int i = 0; i < 3; i++) {
-                b.rpc().onRequest("new " + i, request -> {});
-                a.rpc().request("b", "new " + i, "").join();
+                b.rpc().method("new " + i, Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
+                a.rpc()
+                        .method("new " + i, Codec.STRING, Codec.STRING)
+                        .request("b", "")
+                        .join();
                 for (int j = 0; j < 500; j++)
-                    assertThat(a.rpc().request("b", "echo", "x").join().asString())
+                    assertThat(a.rpc()
+                                    .method("echo", Codec.STRING, Codec.STRING)
+                                    .request("b", "x")
+                                    .join()
+                                    .value())
                             .isEqualTo("x");
-                assertThat(a.rpc().request("b", "back", "y").join().asString()).isEqualTo("y");
-                assertThat(b.rpc().request("a", "back", "z").join().asString()).isEqualTo("z");
+                assertThat(a.rpc()
+                                .method("back", Codec.STRING, Codec.STRING)
+                                .request("b", "y")
+                                .join()
+                                .value())
+                        .isEqualTo("y");
+                assertThat(b.rpc()
+                                .method("back", Codec.STRING, Codec.STRING)
+                                .request("a", "z")
+                                .join()
+                                .value())
+                        .isEqualTo("z");
             }
         }
     }
@@ -75,12 +104,18 @@ class RpcIT {
     @SuppressWarnings("NullAway")
     void badArgumentsNeverReachTheMachine() {
         try (Grapevine a = Grapevine.start("a")) {
-            assertThatThrownBy(() -> a.rpc().request(null, "echo", "")).hasMessage("member must not be null");
-            assertThatThrownBy(() -> a.rpc().request("a", null, "")).hasMessage("handler must not be null");
-            assertThatThrownBy(() -> a.rpc().requestOwner("r", "\ud800", ""))
+            assertThatThrownBy(() ->
+                            a.rpc().method("echo", Codec.STRING, Codec.STRING).request(null, ""))
+                    .hasMessage("member must not be null");
+            assertThatThrownBy(() ->
+                            a.rpc().method(null, Codec.STRING, Codec.STRING).request("a", ""))
+                    .hasMessage("name must not be null");
+            assertThatThrownBy(() ->
+                            a.rpc().method("r", Codec.STRING, Codec.STRING).requestOwner("\ud800", ""))
                     .hasMessageStartingWith("key contains an unpaired surrogate");
             assertThatThrownBy(() -> a.rpc()
-                            .requestOwner("r", "k", new byte[0], Duration.ZERO)
+                            .method("r", Codec.BYTES, Codec.BYTES)
+                            .requestOwner("k", new byte[0], Duration.ZERO)
                             .join())
                     .hasMessageContaining("timeout must be positive");
         }
@@ -89,17 +124,17 @@ class RpcIT {
     @Test
     void aStageThatDependsOnARetriedRequestMayBlock() throws Exception {
         try (Grapevine a = Grapevine.start("a")) {
-            Ring ring = a.ring("r");
-            a.rpc().onRequest("r", request -> {});
-            // A node owns nothing in its first second, so the request is retried. By then the ring has no quorum.
+            a.ring("r", RingOptions.exclusive(3));
+            a.rpc().method("r", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
+            // The ring lacks a quorum, so the request is retried until it times out.
             CompletableFuture<Boolean> timeoutsStillFire = a.rpc()
-                    .requestOwner("r", "k", "", Duration.ofSeconds(1))
+                    .method("r", Codec.STRING, Codec.STRING)
+                    .requestOwner("k", "", Duration.ofSeconds(1))
                     .handle((response, failed) -> {
                         return new CompletableFuture<Boolean>()
                                 .completeOnTimeout(true, 1, TimeUnit.MILLISECONDS)
                                 .join();
                     });
-            ring.quorum(3);
             assertThat(timeoutsStillFire.get(20, TimeUnit.SECONDS)).isTrue();
         }
     }
@@ -111,21 +146,30 @@ class RpcIT {
                         .record(folder.resolve("recording"))
                         .start();
                 Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
-            b.rpc().onRequest("echo", request -> request.respond(request.bytes()));
+            b.rpc().method("echo", Codec.BYTES, Codec.BYTES).onRequest(request -> request.respond(request.value()));
             a.awaitMembers(2, Duration.ofSeconds(20));
             for (int i = 0; i < 50; i++) {
                 Thread.currentThread().interrupt();
-                a.topic("t").publish("x");
-                a.state().lwwMap("m").put("k", "v" + i);
-                a.rpc().request("b", "echo", "x");
+                a.topic("t", Codec.STRING).publish("x");
+                a.state().lwwMap("m", Codec.STRING).put("k", "v" + i);
+                a.rpc().method("echo", Codec.STRING, Codec.STRING).request("b", "x");
                 a.members();
                 assertThat(Thread.interrupted()).isTrue();
             }
-            assertThat(a.rpc().request("b", "echo", "still here").join().asString())
+            assertThat(a.rpc()
+                            .method("echo", Codec.STRING, Codec.STRING)
+                            .request("b", "still here")
+                            .join()
+                            .value())
                     .isEqualTo("still here");
-            a.state().lwwMap("m").put("k", "last").join().replicatedToAll().get(20, TimeUnit.SECONDS);
+            a.state()
+                    .lwwMap("m", Codec.STRING)
+                    .put("k", "last")
+                    .join()
+                    .replicatedToAll()
+                    .get(20, TimeUnit.SECONDS);
             a.state().flush().get(20, TimeUnit.SECONDS);
-            assertThat(b.state().lwwMap("m").getString("k")).contains("last");
+            assertThat(b.state().lwwMap("m", Codec.STRING).get("k")).contains("last");
         }
     }
 }

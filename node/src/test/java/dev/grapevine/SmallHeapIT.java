@@ -24,7 +24,9 @@ class SmallHeapIT {
     void floodingAStoppedMemberAndABlockedSubscriberEndsNoNode() throws Exception {
         try (Grapevine healthy = Grapevine.start("healthy");
                 ChildProcess stopped = ChildProcess.start(Stopped.class, healthy.address())) {
-            healthy.rpc().onRequest("echo", request -> request.respond(request.bytes()));
+            healthy.rpc()
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .onRequest(request -> request.respond(request.value()));
             try (ChildProcess flooder = ChildProcess.start(Flooder.class, healthy.address(), stopped.line())) {
                 assertThat(flooder.line()).isEqualTo("alive");
             }
@@ -47,10 +49,10 @@ class SmallHeapIT {
         /** Arguments: the seed. Reports its process id, and then the outcome. */
         public static void main(String[] arguments) throws InterruptedException {
             Thread.setDefaultUncaughtExceptionHandler((thread, error) -> ChildProcess.report(error.toString()));
-            Topic topic = Grapevine.start("subscriber", arguments[0]).topic("t");
+            Topic<byte[]> topic = Grapevine.start("subscriber", arguments[0]).topic("t", Codec.BYTES);
             long[] received = new long[1];
             topic.onLost(loss -> ChildProcess.report(loss.toString()));
-            topic.subscribe(message -> {
+            topic.onMessage(message -> {
                 if (message.asByteBuffer().getLong() != ++received[0]) ChildProcess.report("unexpected " + message);
                 if (received[0] == 1_000) LockSupport.parkNanos(2_000_000_000L);
                 if (received[0] == FLOOD_MESSAGES) ChildProcess.report("all in order");
@@ -68,7 +70,7 @@ class SmallHeapIT {
             Thread.setDefaultUncaughtExceptionHandler((thread, error) -> ChildProcess.report(error.toString()));
             Grapevine node = Grapevine.start("publisher", arguments[0]);
             node.awaitMembers(3, TIMEOUT);
-            Topic topic = node.topic("t").withGuarantee(Guarantee.FIFO);
+            Topic<byte[]> topic = node.topic("t", Codec.BYTES, TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO));
             ByteBuffer message = ByteBuffer.allocate(1_024); // reused, because publish copies it
             for (long i = 1; i < FLOOD_MESSAGES; i++) {
                 topic.publish(message.putLong(0, i).array()).join();
@@ -86,7 +88,10 @@ class SmallHeapIT {
 
         /** Arguments: the seed. Reports its process id. */
         public static void main(String[] arguments) throws InterruptedException {
-            Grapevine.start("stopped", arguments[0]).rpc().onRequest("echo", request -> {});
+            Grapevine.start("stopped", arguments[0])
+                    .rpc()
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .onRequest(request -> request.respond(new byte[0]));
             ChildProcess.report(Long.toString(ProcessHandle.current().pid()));
             Thread.sleep(Duration.ofMinutes(2));
         }
@@ -103,15 +108,17 @@ class SmallHeapIT {
             new ProcessBuilder("kill", "-STOP", arguments[1]).start().waitFor();
             for (int size : new int[] {1 << 20, 50_000, 0}) {
                 byte[] payload = new byte[size];
-                for (int i = 0; i < 200_000; i++) node.rpc().request("stopped", "echo", payload, TIMEOUT);
+                for (int i = 0; i < 200_000; i++)
+                    node.rpc().method("echo", Codec.BYTES, Codec.BYTES).request("stopped", payload, TIMEOUT);
             }
-            node.topic("t").subscribe(message -> LockSupport.parkNanos(TIMEOUT.toNanos()));
+            node.topic("t", Codec.BYTES).onMessage(message -> LockSupport.parkNanos(TIMEOUT.toNanos()));
             for (int i = 0; i < 1_000; i++)
-                node.topic("t").publish(new byte[100_000]).get(30, TimeUnit.SECONDS);
+                node.topic("t", Codec.BYTES).publish(new byte[100_000]).get(30, TimeUnit.SECONDS);
             String response = node.rpc()
-                    .request("healthy", "echo", "alive", TIMEOUT)
+                    .method("echo", Codec.STRING, Codec.STRING)
+                    .request("healthy", "alive", TIMEOUT)
                     .join()
-                    .asString();
+                    .value();
             ChildProcess.report(node.metrics().get("internal_errors") == 0 ? response : "internal errors");
         }
     }

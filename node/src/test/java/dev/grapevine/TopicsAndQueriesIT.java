@@ -23,8 +23,9 @@ class TopicsAndQueriesIT {
             a.awaitMembers(2, TIMEOUT);
             b.awaitMembers(2, TIMEOUT);
             LinkedBlockingQueue<String> received = new LinkedBlockingQueue<>();
-            b.topic("deploy").subscribe(message -> received.add(message.sequence() + " " + message.asString()));
-            Topic topic = a.topic("deploy").withGuarantee(Guarantee.FIFO);
+            b.topic("deploy", Codec.STRING)
+                    .onMessage(message -> received.add(message.sequence() + " " + message.value()));
+            Topic<String> topic = a.topic("deploy", Codec.STRING, TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO));
             Topic.Publication first = topic.publish("one").get(60, TimeUnit.SECONDS);
             topic.publish("two").get(60, TimeUnit.SECONDS);
             assertThat(received.poll(60, TimeUnit.SECONDS)).isEqualTo("1 one");
@@ -32,7 +33,8 @@ class TopicsAndQueriesIT {
             LinkedBlockingQueue<String> late = new LinkedBlockingQueue<>();
             try (Grapevine c = Grapevine.builder("c")
                     .seeds("127.0.0.1:" + a.port())
-                    .start(node -> node.topic("deploy").subscribe(message -> late.add(message.sequence() + "")))) {
+                    .start(node -> node.topic("deploy", Codec.STRING)
+                            .onMessage(message -> late.add(message.sequence() + "")))) {
                 assertThat(late.poll(60, TimeUnit.SECONDS)).isEqualTo("1");
                 assertThat(late.poll(60, TimeUnit.SECONDS)).isEqualTo("2");
                 assertThat(c.liveMembers()).isGreaterThanOrEqualTo(2);
@@ -44,10 +46,10 @@ class TopicsAndQueriesIT {
     @Test
     void anOversizedMessageIsRejected() {
         try (Grapevine a = Grapevine.start("a")) {
-            assertThatThrownBy(() -> a.topic("t").publish(new byte[(64 << 20) + 1]))
+            assertThatThrownBy(() -> a.topic("t", Codec.BYTES).publish(new byte[(64 << 20) + 1]))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("the limit is 67108864");
-            assertThatThrownBy(() -> a.topic("")).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> a.topic("", Codec.STRING)).isInstanceOf(IllegalArgumentException.class);
         }
     }
 
@@ -60,14 +62,22 @@ class TopicsAndQueriesIT {
                         .start()) {
             a.awaitMembers(2, TIMEOUT);
             b.awaitMembers(2, TIMEOUT);
-            for (Grapevine node : List.of(a, b)) node.onQuery(request -> request.respond("by " + node.name()));
-            Query.Result result =
-                    a.query("who").tag("role", "web").timeout(TIMEOUT).send().get(90, TimeUnit.SECONDS);
+            for (Grapevine node : List.of(a, b))
+                node.query("who", Codec.STRING, Codec.STRING)
+                        .onRequest(request -> request.respond("by " + node.name()));
+            Query.Result<String> result = a.query("who", Codec.STRING, Codec.STRING)
+                    .tag("role", "web")
+                    .timeout(TIMEOUT)
+                    .send("")
+                    .get(90, TimeUnit.SECONDS);
             assertThat(result.responses())
                     .singleElement()
-                    .satisfies(response -> assertThat(response.asString()).isEqualTo("by b"));
+                    .satisfies(response -> assertThat(response.value()).isEqualTo("by b"));
             assertThat(result.targets()).isEqualTo(1);
-            Query.Result all = a.query("who").timeout(TIMEOUT).send().get(90, TimeUnit.SECONDS);
+            Query.Result<String> all = a.query("who", Codec.STRING, Codec.STRING)
+                    .timeout(TIMEOUT)
+                    .send("")
+                    .get(90, TimeUnit.SECONDS);
             assertThat(all.responses()).hasSize(2);
             assertThat(a.rtt("a", "b").get(60, TimeUnit.SECONDS)).isLessThan(Duration.ofSeconds(10));
             assertThatThrownBy(() -> a.rtt("a", "missing").get(60, TimeUnit.SECONDS))
@@ -82,10 +92,10 @@ class TopicsAndQueriesIT {
             a.awaitMembers(2, TIMEOUT);
             b.awaitMembers(2, TIMEOUT);
             LinkedBlockingQueue<byte[]> arrived = new LinkedBlockingQueue<>();
-            b.topic("files").subscribe(message -> arrived.add(message.bytes()));
+            b.topic("files", Codec.BYTES).onMessage(message -> arrived.add(message.value()));
             byte[] bytes = new byte[20_000_000];
             new java.util.Random(1).nextBytes(bytes);
-            a.topic("files").publish(bytes).get(60, TimeUnit.SECONDS);
+            a.topic("files", Codec.BYTES).publish(bytes).get(60, TimeUnit.SECONDS);
             assertThat(arrived.poll(60, TimeUnit.SECONDS)).isEqualTo(bytes);
         }
     }
@@ -99,8 +109,13 @@ class TopicsAndQueriesIT {
                 Grapevine.Builder builder = Grapevine.builder("n" + i).encryptionKey(new byte[32]);
                 if (i > 0) builder.seeds("localhost:" + nodes.getFirst().port());
                 nodes.add(builder.partialView()
-                        .start(node -> node.topic("events").subscribe(message -> received.add(message.asString()))));
-                if (i == 10) nodes.getFirst().topic("events").publish("hello").get(60, TimeUnit.SECONDS);
+                        .start(node -> node.topic("events", Codec.STRING)
+                                .onMessage(message -> received.add(message.value()))));
+                if (i == 10)
+                    nodes.getFirst()
+                            .topic("events", Codec.STRING)
+                            .publish("hello")
+                            .get(60, TimeUnit.SECONDS);
             }
             for (int i = 0; i < 12; i++)
                 assertThat(received.poll(60, TimeUnit.SECONDS)).isEqualTo("hello");

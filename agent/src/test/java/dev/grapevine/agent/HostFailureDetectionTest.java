@@ -37,7 +37,7 @@ class HostFailureDetectionTest {
                             "duration", "25s",
                             "faults", "[{ kind = power-off, at = " + atMillis + "ms, hosts = 1 }]")));
             FirstSuspicions suspicions = new FirstSuspicions();
-            run.observe(suspicions);
+            run.onEvent(suspicions);
             run.run();
             for (long nanos : suspicions.firstNanos.values()) suspected.add(nanos / 1e9 - atMillis / 1e3);
             Arrays.stream(run.detectionSeconds()).forEach(critical::add);

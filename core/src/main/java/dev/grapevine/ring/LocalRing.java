@@ -2,9 +2,9 @@ package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.internal.OpenRing;
 import dev.grapevine.ring.Coordination.Goal;
 import java.util.List;
 import java.util.SortedSet;
@@ -19,8 +19,8 @@ final class LocalRing {
 
     private final String name;
     private final Holdings holdings = new Holdings();
-    private RingSettings settings = RingSettings.DEFAULT;
-    private Coordination coordination = new PeerCoordination(holdings);
+    private final RingSettings settings;
+    private final Coordination coordination;
     private RingMembers members = RingMembers.NONE;
     private String warning = "";
     private List<Member> listed = List.of(); // what members was read from
@@ -32,23 +32,15 @@ final class LocalRing {
     private RingEvent.@Nullable Changed published;
     private Deadline publishedUntil = Deadline.PAST;
 
-    LocalRing(String name) {
+    LocalRing(String name, RingSettings settings, RingContext context) {
         this.name = name;
+        this.settings = settings;
+        coordination =
+                settings.expected() > 0 ? new LeaseCoordination(holdings, context) : new PeerCoordination(holdings);
     }
 
     String name() {
         return name;
-    }
-
-    void configure(RingSettings next, RingContext context) {
-        if (next.expected() == 0 && settings.expected() > 0)
-            throw new IllegalArgumentException("the quorum of ring " + name + " cannot be removed");
-        if (next.expected() > 0 && settings.expected() == 0) {
-            holdings.clear();
-            coordination = new LeaseCoordination(holdings, context);
-        }
-        settings = next;
-        self = null;
     }
 
     void leave() {
@@ -130,7 +122,6 @@ final class LocalRing {
     private void publish(Consumer<Event> events) {
         RingEvent.Changed state = new RingEvent.Changed(
                 name,
-                settings,
                 coordination.owners(),
                 holdings.owned(),
                 holdings.revocation(),

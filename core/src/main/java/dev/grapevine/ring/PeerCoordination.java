@@ -151,7 +151,7 @@ final class PeerCoordination implements Coordination {
 
     private String blocker(Goal goal, RingContext context) {
         if (goal.weight() == ABSENT) return "";
-        if (members.expected() > 0) return "other members have a quorum setting, and this node has none";
+        if (members.expected() > 0) return "other members have opened it as exclusive, and this node has not";
         return RingProtocol.membershipBlocker(context.node());
     }
 

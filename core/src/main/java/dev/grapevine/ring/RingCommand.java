@@ -4,7 +4,7 @@ import dev.grapevine.core.Command;
 
 /** Commands to {@link RingProtocol}. All but {@link HandOff} complete at once. */
 public sealed interface RingCommand extends Command {
-    /** Opens a ring, or changes its settings. */
+    /** Opens a ring, at most once: its settings never change. */
     record Open(String ring, RingSettings settings) implements RingCommand {}
 
     /** Confirms that all work on the slots of this {@link RingEvent.Changed#revocation}, and of earlier ones, is over. */

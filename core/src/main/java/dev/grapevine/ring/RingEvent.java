@@ -17,7 +17,6 @@ public sealed interface RingEvent extends Event {
      */
     record Changed(
             String ring,
-            RingSettings settings,
             OwnerTable owners,
             Assignment owned,
             long revocation,

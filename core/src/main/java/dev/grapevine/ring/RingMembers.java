@@ -1,7 +1,7 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.internal.OpenRing;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.MemberHashes;
@@ -186,19 +186,19 @@ public final class RingMembers {
         boolean allAgree = expected == ownExpected && lowestExpected == ownExpected && hasValidWeights;
         for (Live entry : allAgree ? List.<Live>of() : live) {
             if (entry.ring.expected() != ownExpected)
-                return "has " + describe(ownExpected) + " here, but " + describe(entry.ring.expected()) + " at "
-                        + entry.name() + ": the highest applies, and members without a quorum own nothing";
+                return "is " + describe(ownExpected) + " here, but " + describe(entry.ring.expected()) + " at "
+                        + entry.name() + ": the highest applies, and members where it is not exclusive own nothing";
             Optional<String> error = weightError(entry.member.tags());
             if (error.isPresent())
                 return "gives " + entry.name() + " the weight " + entry.ring.weight() + ": " + error.get();
         }
         if (ownExpected > 0 || failed.isEmpty()) return "";
-        return "has no quorum, so keys have a second owner if one of these failed members is only partitioned: "
+        return "is not exclusive, so keys have a second owner if one of these failed members is only partitioned: "
                 + list(failed);
     }
 
     private static String describe(int expected) {
-        return expected == 0 ? "no quorum" : "quorum(" + expected + ")";
+        return expected == 0 ? "not exclusive" : "exclusive(" + expected + ")";
     }
 
     /** Lists names for a message. */

@@ -1,10 +1,10 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.internal.OpenRing;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import java.util.ArrayDeque;
@@ -77,17 +77,17 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
         switch (command) {
             case RingCommand.Open(String name, RingSettings settings) -> {
                 long id = RingMembers.idOf(name);
-                LocalRing ring = rings.get(id);
-                if (ring == null) {
-                    if (rings.size() == OpenRing.MAX_PER_MEMBER)
-                        throw new IllegalArgumentException("a node can open at most " + rings.size() + " rings");
-                    ring = new LocalRing(name);
-                    if (isLeaving) ring.leave();
-                    rings.put(id, ring);
-                } else if (!ring.name().equals(name))
+                LocalRing existing = rings.get(id);
+                if (existing != null)
                     throw new IllegalArgumentException(
-                            "rings " + name + " and " + ring.name() + " have the same hash: rename one");
-                ring.configure(settings, new Context(id, node, effects));
+                            existing.name().equals(name)
+                                    ? "ring " + name + " is already open"
+                                    : "rings " + name + " and " + existing.name() + " have the same hash: rename one");
+                if (rings.size() == OpenRing.MAX_PER_MEMBER)
+                    throw new IllegalArgumentException("a node can open at most " + rings.size() + " rings");
+                LocalRing ring = new LocalRing(name, settings, new Context(id, node, effects));
+                if (isLeaving) ring.leave();
+                rings.put(id, ring);
             }
             case RingCommand.Released(String name, long revocation) -> {
                 LocalRing ring = rings.get(RingMembers.idOf(name));

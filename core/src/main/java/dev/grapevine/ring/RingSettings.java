@@ -1,7 +1,7 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.internal.OpenRing;
+import dev.grapevine.membership.Member;
 
 /**
  * How a node takes part in a ring.
@@ -15,7 +15,8 @@ public record RingSettings(int expected, String tagKey, String tagValue) {
 
     public RingSettings {
         if (expected < 0 || expected > OpenRing.MAX_EXPECTED)
-            throw new IllegalArgumentException("quorum must be in 1.." + OpenRing.MAX_EXPECTED + ": " + expected);
+            throw new IllegalArgumentException(
+                    "expectedMembers must be in 1.." + OpenRing.MAX_EXPECTED + ": " + expected);
     }
 
     boolean includes(Member member) {

@@ -2,14 +2,15 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalDouble;
 import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
 import java.util.random.RandomGenerator;
@@ -216,7 +217,8 @@ public final class Membership {
                     self.expireConflict();
                     suspicions.checkSelfPreservation();
                     if (context.flapDamper.tryRelease())
-                        self.announce(MemberOrder.supersede(context.self.member, context.flapDamper.claimedIncarnation()));
+                        self.announce(
+                                MemberOrder.supersede(context.self.member, context.flapDamper.claimedIncarnation()));
                     MemberState next = view.nextToProbe();
                     if (next != null) prober.probe(next, Prober.Purpose.ROUTINE);
                     view.onProbeInterval();
@@ -243,7 +245,8 @@ public final class Membership {
 
     private void setRings(List<OpenRing> rings) {
         Member member = context.self.member;
-        if (!leaving) self.announce(MemberOrder.supersede(member, member.incarnation()).withRings(rings));
+        if (!leaving)
+            self.announce(MemberOrder.supersede(member, member.incarnation()).withRings(rings));
     }
 
     private void changeSelf(Address address, Tags tags) {
@@ -414,9 +417,11 @@ public final class Membership {
     }
 
     /** Returns the member's suspicion level (phi); 0 if no probe is outstanding or phi accrual is off. */
-    public double phi(String name) {
+    public OptionalDouble phi(String name) {
         MemberState state = context.table.state(name);
-        return state == null || state.phiAccrual == null ? 0 : state.phiAccrual.phi(context.nowNanos);
+        return state == null || state.phiAccrual == null
+                ? OptionalDouble.empty()
+                : OptionalDouble.of(state.phiAccrual.phi(context.nowNanos));
     }
 
     /** Returns whether this node is leaving. */

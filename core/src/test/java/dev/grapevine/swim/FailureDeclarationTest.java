@@ -55,11 +55,11 @@ class FailureDeclarationTest {
     void phiIsPositiveOnlyForAMemberThatOwesAnAck() {
         DrivenNode node = new DrivenNode(member(0), LAN.phiAccrual(8));
         node.learnOf(member(1));
-        assertThat(node.membership.phi("n1")).isZero();
-        assertThat(node.membership.phi("unknown")).isZero();
+        assertThat(node.membership.phi("n1").orElse(0)).isZero();
+        assertThat(node.membership.phi("unknown")).isEmpty();
         node.silence(1);
         node.awaitTcpProbe();
-        assertThat(node.membership.phi("n1")).isPositive();
+        assertThat(node.membership.phi("n1").orElseThrow()).isPositive();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.grapevine.examples;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.WriteResult;
@@ -10,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
 
 /** Feature flags that any node can set and all nodes read. The last write wins. */
 public final class FeatureFlags {
-    private final LwwMap flags;
+    private final LwwMap<String> flags;
 
     /** Opens the flags of the node's cluster. */
     public FeatureFlags(Grapevine node) {
-        this.flags = node.state().lwwMap("flags");
+        this.flags = node.state().lwwMap("flags", Codec.STRING);
     }
 
     /** Sets a flag. Use the result to wait until the write has replicated. */
@@ -24,7 +25,7 @@ public final class FeatureFlags {
 
     /** Returns whether a flag is on; a flag that was never set is off. */
     public boolean isOn(String name) {
-        return flags.getString(name).map(Boolean::parseBoolean).orElse(false);
+        return flags.get(name).map(Boolean::parseBoolean).orElse(false);
     }
 
     /** Returns all flags by name. */

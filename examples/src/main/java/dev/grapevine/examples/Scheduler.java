@@ -1,8 +1,10 @@
 package dev.grapevine.examples;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,17 +47,17 @@ public final class Scheduler {
     private record Job(Duration period, Consumer<Run> work) {}
 
     private final Ring ring;
-    private final LwwMap lastRuns;
+    private final LwwMap<String> lastRuns;
     private final Map<String, Job> jobs = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
     private final Map<String, Instant> ownRuns = new HashMap<>();
     private final CompletableFuture<Void> synced;
     private volatile CompletableFuture<?> recorded = CompletableFuture.completedFuture(null);
 
-    /** @param members the normal cluster size, for the quorum */
+    /** @param members the normal cluster size, of which a majority is the quorum */
     public Scheduler(Grapevine node, int members) {
-        ring = node.ring("scheduler").quorum(members);
-        lastRuns = node.state().lwwMap("scheduler");
+        ring = node.ring("scheduler", RingOptions.exclusive(members));
+        lastRuns = node.state().lwwMap("scheduler", Codec.STRING);
         synced = node.initialSync(Duration.ofHours(1));
         // The next owner starts when this returns, so wait until the last run has finished and its record has
         // replicated.
@@ -94,7 +96,7 @@ public final class Scheduler {
     private void runIfDue(String name, Job job, Instant now, long fencingToken) {
         long period = job.period().toMillis();
         Instant due = Instant.ofEpochMilli(now.toEpochMilli() / period * period);
-        Instant last = lastRuns.getString(name).map(Instant::parse).orElse(Instant.MIN);
+        Instant last = lastRuns.get(name).map(Instant::parse).orElse(Instant.MIN);
         // A last run further in the future than this came from a wrong clock.
         if (!last.isBefore(due) && last.isBefore(due.plusMillis(2 * period))) return;
         if (due.equals(ownRuns.put(name, due))) return; // on a busy node, the write below may still be queued

@@ -3,6 +3,7 @@ package dev.grapevine.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.sql.Connection;
@@ -33,7 +34,7 @@ class FenceTest {
             setup.execute("CREATE TABLE fences (name VARCHAR(255) PRIMARY KEY, token BIGINT NOT NULL)");
             setup.execute("INSERT INTO fences VALUES ('report', 0)");
             List<Ring> rings = cluster.nodes().stream()
-                    .map(node -> node.ring("jobs").quorum(3))
+                    .map(node -> node.ring("jobs", RingOptions.exclusive(3)))
                     .toList();
             int first = awaitOwner(cluster, rings, -1);
             long stale = rings.get(first).fencingToken("report").orElseThrow();

@@ -2,6 +2,7 @@ package dev.grapevine.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.testkit.Deployment;
@@ -130,7 +131,7 @@ class SchedulerTest {
     void aNewMemberRepeatsNoRunDuringInitialSync(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("node-" + i).stateBytesPerSecond(8_192));
         for (int i = 0; i < 100; i++)
-            cluster.node(i % 2).state().lwwMap("other").put("key-" + i, new byte[1_000]);
+            cluster.node(i % 2).state().lwwMap("other", Codec.BYTES).put("key-" + i, new byte[1_000]);
         cluster.runFor(Duration.ofSeconds(20));
         List<String> runs = new ArrayList<>();
         Deployment<Scheduler> schedulers = cluster.deploy(node -> {
@@ -152,7 +153,7 @@ class SchedulerTest {
         List<Scheduler.Run> runs = new ArrayList<>();
         Scheduler scheduler = new Scheduler(cluster.node(0), 1).every(Duration.ofDays(1), "job", runs::add);
         cluster.runFor(Duration.ofSeconds(COLD_START_SECONDS));
-        LwwMap other = cluster.node(0).state().lwwMap("other");
+        LwwMap<String> other = cluster.node(0).state().lwwMap("other", Codec.STRING);
         for (int i = 0; i < 2_000; i++) other.put("key-" + i, "");
         scheduler.tick(Instant.EPOCH);
         scheduler.tick(Instant.EPOCH);

@@ -125,7 +125,7 @@ public final class Simulation {
     }
 
     /** Adds an observer for all subsequent events. */
-    public void observe(Observer observer) {
+    public void onEvent(Observer observer) {
         observers = Arrays.copyOf(observers, observers.length + 1);
         observers[observers.length - 1] = observer;
     }

@@ -26,7 +26,7 @@ class AggregateSimulationTest {
         sim.network().link(Link.LAN.loss(0.1));
         for (int i = 0; i < NODES; i++) sim.add(TestNodes::lan);
         Map<Integer, AggregateResult> results = new LinkedHashMap<>();
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.Publish(AggregateCompleted(AggregateResult result)))

@@ -9,16 +9,16 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
-import dev.grapevine.sim.scenario.PacketCapture;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
+import dev.grapevine.sim.scenario.PacketCapture;
 import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.transport.engine.PacketsRejected;
 import dev.grapevine.wire.EncryptionKeys;
@@ -58,7 +58,7 @@ class AttackerTest {
     private void cluster(@Nullable EncryptionKeys keys) {
         for (int i = 0; i < nodes; i++) sim.add(node(keys));
         for (Host host : sim.hosts()) join(host);
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.Publish(Event event) && !(event instanceof NodeEvent.KnownPeersChanged))
@@ -174,7 +174,7 @@ class AttackerTest {
         cluster(EncryptionKeys.of(key(1)));
         Map<String, Address> streams = new LinkedHashMap<>();
         Map<String, ByteArrayOutputStream> written = new LinkedHashMap<>();
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.OpenStream(long stream, Address to, long timeout))

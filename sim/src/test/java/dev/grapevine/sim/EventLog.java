@@ -12,7 +12,7 @@ final class EventLog implements Observer {
 
     static EventLog of(Simulation sim) {
         EventLog log = new EventLog();
-        sim.observe(log);
+        sim.onEvent(log);
         return log;
     }
 

@@ -8,13 +8,13 @@ import dev.grapevine.aggregate.AggregateCompleted;
 import dev.grapevine.core.AggregateResult;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicEvent;
 import java.time.Duration;
@@ -30,7 +30,7 @@ class OverlaySimulationTest {
     private int duplicates;
 
     private void start(int nodes) {
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (!(effect instanceof Effect.Publish(TopicEvent.Delivered delivered))) return;
@@ -134,7 +134,7 @@ class OverlaySimulationTest {
         start(60);
         int[] rumors = new int[60];
         double[] sums = new double[60];
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.Publish(Rumor rumor)) rumors[host.index()]++;

@@ -6,13 +6,13 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.SyncCommand;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.Membership;
+import dev.grapevine.swim.MembershipSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -104,7 +104,7 @@ class OverloadTest implements Observer {
     }
 
     private void start() {
-        sim.observe(this);
+        sim.onEvent(this);
         for (int i = 0; i < NODES; i++) sim.add(start -> TestNodes.node(start, SETTINGS, null));
         sim.runFor(Duration.ZERO);
         List<String> seeds = List.of(sim.hosts().getFirst().address().toString());

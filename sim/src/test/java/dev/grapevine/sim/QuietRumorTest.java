@@ -19,7 +19,7 @@ class QuietRumorTest {
         Simulation sim = Simulation.of(3);
         for (int i = 0; i < 2; i++) sim.add(TestNodes::lan);
         Set<Integer> receivers = new LinkedHashSet<>();
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.Publish(Rumor rumor)) receivers.add(host.index());

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Input;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.swim.Message;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -67,7 +67,7 @@ class RelaySelectionTest {
         sim.runFor(Duration.ofSeconds(300)); // until all nodes know the coordinates of the others
         for (Host host : sim.hosts()) if (!near) node(host).membership().preferRelays((relay, target) -> -1);
         IndirectProbeTimer timer = new IndirectProbeTimer();
-        sim.observe(timer);
+        sim.onEvent(timer);
         sim.network().link(Link.LAN.latency(new Latency.Matrix(sites)).loss(0.2));
         sim.runFor(Duration.ofSeconds(300));
         assertThat(timer.acks).isGreaterThan(100);

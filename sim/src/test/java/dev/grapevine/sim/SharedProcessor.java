@@ -21,7 +21,7 @@ final class SharedProcessor implements Observer {
 
     SharedProcessor(Simulation sim) {
         this.sim = sim;
-        sim.observe(this);
+        sim.onEvent(this);
     }
 
     /** Makes all work take {@code factor} times as long from now on. */

@@ -19,7 +19,7 @@ class UdpTransportTest {
 
     @BeforeEach
     void recordSources() {
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void handling(long atNanos, Host host, Input input) {
                 if (input instanceof Input.Datagram datagram) sources.add(datagram.from());

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Page;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.health.InsecureTrustManager;
 import dev.grapevine.system.Chromium;
@@ -613,7 +614,7 @@ class AgentIT {
             assertThat(get(a, web + "?max_stale=1ns").statusCode()).isEqualTo(200);
             byte[] value = new byte[1 << 20];
             new Random(1).nextBytes(value);
-            slow.state().lwwMap("m").put("k", value).join();
+            slow.state().lwwMap("m", Codec.BYTES).put("k", value).join();
 
             awaitBody(a, "/v1/state", "last known to be current");
             HttpResponse<String> stale = get(a, web + "?stale");
@@ -717,7 +718,7 @@ class AgentIT {
                         "usual=1");
 
         try (Grapevine other = Grapevine.start("other", "127.0.0.1:" + a.node().port())) {
-            other.rpc().onRequest("grapevine/view", call -> call.respond("no JSON"));
+            other.rpc().method("grapevine/view", Codec.BYTES, Codec.STRING).onRequest(call -> call.respond("no JSON"));
             a.node().awaitMembers(2, Duration.ofSeconds(60));
             assertThat(awaitBody(a, "/v1/views", "members"))
                     .isEqualTo("[{\"members\":[\"a\"],\"suspicions\":{},\"error\":\"\"}]");

@@ -5,6 +5,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static java.util.Map.entry;
@@ -16,6 +17,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.grapevine.Subscription;
 import dev.grapevine.cli.Main;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -80,6 +82,18 @@ class ArchitectureTest {
     void everyModuleIsChecked() {
         assertThat(ALL.stream().map(ArchitectureTest::moduleOf).distinct().sorted())
                 .isEqualTo(MODULES);
+    }
+
+    @Test
+    void aMethodThatAddsAListenerIsNamedAfterItsEvent() {
+        methods()
+                .that()
+                .arePublic()
+                .and()
+                .haveRawReturnType(Subscription.class)
+                .should()
+                .haveNameMatching("on[A-Z].*|every")
+                .check(ALL);
     }
 
     @ParameterizedTest

@@ -2,6 +2,7 @@ package dev.grapevine.system;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -20,8 +21,7 @@ final class LeaseHolderMain {
                 .seeds(arguments[2].split(","))
                 .encryptionKey(new byte[32])
                 .start()
-                .ring("leader")
-                .quorum(3);
+                .ring("leader", RingOptions.exclusive(3));
         long token = 0;
         long from = 0;
         long to = 0;

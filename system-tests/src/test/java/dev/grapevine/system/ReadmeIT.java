@@ -28,7 +28,7 @@ class ReadmeIT {
         Path source = folder.resolve("Hello.java");
         Files.writeString(
                 source,
-                "import dev.grapevine.Grapevine;\nimport java.time.Duration;\npublic class Hello {\n"
+                "import dev.grapevine.Codec;\nimport dev.grapevine.Grapevine;\nimport java.time.Duration;\npublic class Hello {\n"
                         + "public static void main(String... args) {\n" + snippet.group(1) + "}\n}\n");
 
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();

@@ -3,6 +3,7 @@ package dev.grapevine.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.system.SpringBuild.Release;
 import java.io.IOException;
@@ -62,7 +63,8 @@ class SpringCloudIT {
         await().atMost(WAIT).until(() -> seed.services().healthy("orders").size() == 2);
         assertThat(one.send("GET", "/actuator/health/grapevine")).contains("\"status\":\"UP\"", "\"liveMembers\"");
 
-        seed.topic("shipments").publish("{\"product\": \"tea\", \"at\": \"2026-01-01T00:00:00Z\", \"new\": 1}");
+        seed.topic("shipments", Codec.STRING)
+                .publish("{\"product\": \"tea\", \"at\": \"2026-01-01T00:00:00Z\", \"new\": 1}");
         one.process().awaitOutput("^received Shipment\\[product=tea, at=2026-01-01T00:00:00Z]");
 
         await().atMost(WAIT).until(() -> two.send("GET", "/prices/tea").equals(two.send("GET", "/prices/tea")));

@@ -36,7 +36,7 @@ final class VirtualNetwork {
         this.random = RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
                 .create(~seed);
         this.without = Set.copyOf(without);
-        simulation.observe(new Observer() {
+        simulation.onEvent(new Observer() {
             @Override
             public void handled(long atNanos, Host host) {
                 VirtualDriver driver = hosts.get(host.index()).driver();

@@ -2,6 +2,7 @@ package dev.grapevine.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.MultiValueMap;
 import dev.grapevine.ReplicatedState;
@@ -24,19 +25,20 @@ class DataDirectoryIT {
                 Grapevine b = builder("b").seeds("127.0.0.1:" + a.port()).start()) {
             b.initialSync(Duration.ofMinutes(1)).join();
             ReplicatedState state = a.state();
-            state.nodeState().put("role", "web");
-            state.lwwMap("map").put("kept", "value");
-            state.lwwMap("map").put("removed", "value");
-            state.lwwMap("map").remove("removed");
-            state.lwwMap("map").put("expired", "value", Duration.ofSeconds(1));
-            state.lwwMap("map").put("large", large());
-            state.set("set").add("kept");
-            state.set("set").add("removed");
-            state.set("set").remove("removed");
+            state.nodeState(Codec.STRING).put("role", "web");
+            state.lwwMap("map", Codec.STRING).put("kept", "value");
+            state.lwwMap("map", Codec.STRING).put("removed", "value");
+            state.lwwMap("map", Codec.STRING).remove("removed");
+            state.lwwMap("map", Codec.STRING).put("expired", "value", Duration.ofSeconds(1));
+            state.lwwMap("map", Codec.BYTES).put("large", large());
+            state.set("set", Codec.STRING).add("kept");
+            state.set("set", Codec.STRING).add("removed");
+            state.set("set", Codec.STRING).remove("removed");
             state.counter("counter").add(5);
-            MultiValueMap.Read nothing = state.multiValueMap("siblings").get("key");
-            state.multiValueMap("siblings").put("key", "from a");
-            b.state().multiValueMap("siblings").put("key", "from b", nothing);
+            MultiValueMap.Read<String> nothing =
+                    state.multiValueMap("siblings", Codec.STRING).get("key");
+            state.multiValueMap("siblings", Codec.STRING).put("key", "from a");
+            b.state().multiValueMap("siblings", Codec.STRING).put("key", "from b", nothing);
             b.state().counter("counter").add(-2).join().replicatedToAll().join();
             state.flush().join();
             copyLog(directory, fixture);
@@ -53,13 +55,13 @@ class DataDirectoryIT {
                 .drainTimeout(Duration.ofMillis(1))
                 .start()) {
             ReplicatedState state = a.state();
-            assertThat(state.nodeState().getString("a", "role")).contains("web");
-            assertThat(state.lwwMap("map").keys()).containsExactlyInAnyOrder("kept", "large");
-            assertThat(state.lwwMap("map").getString("kept")).contains("value");
-            assertThat(state.lwwMap("map").get("large")).contains(large());
-            assertThat(state.set("set").elements()).containsExactly("kept");
+            assertThat(state.nodeState(Codec.STRING).get("a", "role")).contains("web");
+            assertThat(state.lwwMap("map", Codec.STRING).keys()).containsExactlyInAnyOrder("kept", "large");
+            assertThat(state.lwwMap("map", Codec.STRING).get("kept")).contains("value");
+            assertThat(state.lwwMap("map", Codec.BYTES).get("large")).contains(large());
+            assertThat(state.set("set", Codec.STRING).elements()).containsExactly("kept");
             assertThat(state.counter("counter").value()).isEqualTo(3);
-            assertThat(state.multiValueMap("siblings").get("key").asStrings())
+            assertThat(state.multiValueMap("siblings", Codec.STRING).get("key").values())
                     .containsExactlyInAnyOrder("from a", "from b");
         }
         assertThat(directory.resolve("entries").resolve("log.damaged")).doesNotExist();

@@ -1,8 +1,11 @@
 package dev.grapevine.compatibility;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RingOptions;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Guarantee;
@@ -49,7 +52,7 @@ final class PacketRecorder implements Observer {
         pastHello.clear();
         try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
             cluster.crash(0);
-            cluster.simulation().observe(this);
+            cluster.simulation().onEvent(this);
             cluster.settings(index -> settings.apply(Grapevine.builder("node-" + index)
                     .cluster(Releases.CLUSTER)
                     .tags(Map.of("zone", "z" + index % 2))));
@@ -78,32 +81,38 @@ final class PacketRecorder implements Observer {
     }
 
     private static Grapevine open(Grapevine node) {
-        node.ring("leases").quorum(5);
+        node.ring("leases", RingOptions.exclusive(5));
         node.ring("shards");
-        node.rpc().onRequest("echo", request -> request.respond(request.asString()));
-        node.onQuery("name", request -> request.respond(node.name()));
-        topic(node).subscribe(message -> {});
+        node.rpc().method("echo", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(request.value()));
+        node.query("name", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(node.name()));
+        topic(node).onMessage(message -> {});
         node.services().register(Service.named("web").port(80));
         node.aggregate("load").contribute(1);
         return node;
     }
 
-    private static Topic topic(Grapevine node) {
-        return node.topic("events").withGuarantee(Guarantee.FIFO).withRetention(Duration.ofMinutes(10));
+    private static Topic<String> topic(Grapevine node) {
+        return node.topic(
+                "events",
+                Codec.STRING,
+                TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO).withRetention(Duration.ofMinutes(10)));
     }
 
     private static void useEverything(SimulatedCluster cluster) {
         for (Grapevine node : cluster.up()) {
             node.gossip("rumor");
             topic(node).publish("message").thenAccept(Topic.Publication::deliveredToAll);
-            node.state().lwwMap("map").put(node.name(), "value").thenAccept(write -> write.replicatedToAll());
-            node.state().lwwMap("map").remove("node-0");
-            node.state().lwwMap("map").put("large", new byte[2_000]);
-            node.state().multiValueMap("siblings").put("key", "value", Duration.ofMinutes(1));
-            node.state().set("set").add(node.name());
+            node.state()
+                    .lwwMap("map", Codec.STRING)
+                    .put(node.name(), "value")
+                    .thenAccept(write -> write.replicatedToAll());
+            node.state().lwwMap("map", Codec.STRING).remove("node-0");
+            node.state().lwwMap("map", Codec.BYTES).put("large", new byte[2_000]);
+            node.state().multiValueMap("siblings", Codec.STRING).put("key", "value", Duration.ofMinutes(1));
+            node.state().set("set", Codec.STRING).add(node.name());
             node.state().counter("counter").add(1);
-            node.rpc().request("node-2", "echo", "request");
-            node.query("name").send();
+            node.rpc().method("echo", Codec.STRING, Codec.STRING).request("node-2", "request");
+            node.query("name", Codec.STRING, Codec.STRING).send("");
             node.aggregate("load").read();
         }
         cluster.runFor(Duration.ofSeconds(40));

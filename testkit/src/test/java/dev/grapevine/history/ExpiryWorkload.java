@@ -1,5 +1,6 @@
 package dev.grapevine.history;
 
+import dev.grapevine.Codec;
 import dev.grapevine.LwwMap;
 import dev.grapevine.MultiValueMap;
 import dev.grapevine.NodeState;
@@ -61,10 +62,8 @@ final class ExpiryWorkload implements Workload {
         Map<String, String> latest = new TreeMap<>(read(instance)); // what was restored is no change
         told.put(instance, latest);
         lww(instance)
-                .listen(
-                        "",
-                        change -> latest.compute(
-                                change.key(), (key, old) -> change.bytes() == null ? null : label(change.bytes())));
+                .onChange(change -> latest.compute(
+                        change.key(), (key, old) -> change.value() == null ? null : label(change.value())));
     }
 
     @Override
@@ -100,7 +99,7 @@ final class ExpiryWorkload implements Workload {
         String value = key + (ttlMillis == 0 ? "p" : "e");
         byte[] bytes = (value + " ".repeat(padding)).getBytes(StandardCharsets.UTF_8);
         Duration ttl = Duration.ofMillis(ttlMillis);
-        MultiValueMap.Read nothing = siblings(instance).get("never written");
+        MultiValueMap.Read<byte[]> nothing = siblings(instance).get("never written");
         history.call(instance, new Put(kind, key, value, ttlMillis, wallMillis(instance)), () -> switch (kind) {
                     case LWW ->
                         ttl.isZero()
@@ -110,7 +109,8 @@ final class ExpiryWorkload implements Workload {
                         ttl.isZero()
                                 ? siblings(instance).put(key, bytes, nothing)
                                 : siblings(instance).put(key, bytes, nothing, ttl);
-                    case NODE_STATE -> instance.node.state().nodeState().put(key, bytes, ttl);
+                    case NODE_STATE ->
+                        instance.node.state().nodeState(Codec.BYTES).put(key, bytes, ttl);
                 })
                 .thenRun(() -> history.add(instance, new Applied(value, wallMillis(instance))));
     }
@@ -128,9 +128,9 @@ final class ExpiryWorkload implements Workload {
         Set<String> values = new TreeSet<>(read(instance).values());
         for (String key : siblings(instance).keys())
             siblings(instance).get(key).values().forEach(value -> values.add(label(value)));
-        NodeState nodeState = instance.node.state().nodeState();
+        NodeState<byte[]> nodeState = instance.node.state().nodeState(Codec.BYTES);
         for (Instance owner : history.instances())
-            nodeState.of(owner.name).values().forEach(value -> values.add(label(value)));
+            nodeState.asMap(owner.name).values().forEach(value -> values.add(label(value)));
         history.add(instance, new Shown(clocks.size() < SAMPLES_TO_NOTICE ? 0 : Collections.min(clocks), values));
     }
 
@@ -144,7 +144,7 @@ final class ExpiryWorkload implements Workload {
 
     private static Map<String, String> read(Instance instance) {
         Map<String, String> contents = new TreeMap<>();
-        LwwMap map = lww(instance);
+        LwwMap<byte[]> map = lww(instance);
         for (String key : map.keys()) contents.put(key, label(map.get(key).orElseThrow()));
         return contents;
     }
@@ -157,11 +157,11 @@ final class ExpiryWorkload implements Workload {
         return new String(value, StandardCharsets.UTF_8).trim();
     }
 
-    private static LwwMap lww(Instance instance) {
-        return instance.node.state().lwwMap(MAP);
+    private static LwwMap<byte[]> lww(Instance instance) {
+        return instance.node.state().lwwMap(MAP, Codec.BYTES);
     }
 
-    private static MultiValueMap siblings(Instance instance) {
-        return instance.node.state().multiValueMap(MAP);
+    private static MultiValueMap<byte[]> siblings(Instance instance) {
+        return instance.node.state().multiValueMap(MAP, Codec.BYTES);
     }
 }

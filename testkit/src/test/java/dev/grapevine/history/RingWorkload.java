@@ -1,6 +1,7 @@
 package dev.grapevine.history;
 
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ final class RingWorkload implements Workload {
 
     RingWorkload(Cluster cluster) {
         this.cluster = cluster;
-        cluster.simulation().observe(new Observer() {
+        cluster.simulation().onEvent(new Observer() {
             @Override
             public void handled(long atNanos, Host host) {
                 stepped.set(host.index());
@@ -74,14 +75,14 @@ final class RingWorkload implements Workload {
     public void open(Instance instance) {
         byHost.remove(instance.host);
         if (!instance.opensRings) return;
-        instance.node.ring(LEASED).quorum(cluster.plan.participants());
+        ring(instance, LEASED);
         boolean hasBatch = cluster.plan.faults().contains(FaultKind.SLOW_LISTENER);
         List<Probe> own = new ArrayList<>();
         for (String ring : hasBatch ? List.of(LEASED, OPEN, BATCH) : List.of(LEASED, OPEN))
             for (String key : KEYS) {
                 Probe probe = new Probe();
                 probe.instance = instance;
-                probe.ring = instance.node.ring(ring);
+                probe.ring = ring(instance, ring);
                 probe.key = key;
                 own.add(probe);
             }
@@ -95,6 +96,11 @@ final class RingWorkload implements Workload {
         });
     }
 
+    private Ring ring(Instance instance, String name) {
+        return instance.node.ring(
+                name, name.equals(LEASED) ? RingOptions.exclusive(cluster.plan.participants()) : RingOptions.DEFAULT);
+    }
+
     @Override
     public void step(Instance instance) {}
 
@@ -104,8 +110,7 @@ final class RingWorkload implements Workload {
         for (String ring : List.of(LEASED, OPEN))
             for (String key : KEYS)
                 cluster.history.add(
-                        instance,
-                        new Replicas(ring, key, instance.node.ring(ring).owners(key, 2)));
+                        instance, new Replicas(ring, key, ring(instance, ring).owners(key, 2)));
     }
 
     @Override
@@ -119,12 +124,11 @@ final class RingWorkload implements Workload {
                 .filter(instance -> instance.opensRings)
                 .toList();
         if (participants.stream()
-                .allMatch(instance ->
-                        instance.node.ring(LEASED).unavailableReason().isEmpty())) return;
+                .allMatch(instance -> ring(instance, LEASED).unavailableReason().isEmpty())) return;
         Set<String> running = new HashSet<>(Cluster.liveMembers(participants.getFirst()));
         for (int round = 0; round < 8; round++) { // a reason names only the first few
             for (Instance instance : participants) {
-                String reason = instance.node.ring(LEASED).unavailableReason().orElse("");
+                String reason = ring(instance, LEASED).unavailableReason().orElse("");
                 for (String word : reason.split("\\W+", -1))
                     if (word.matches("pod\\d+") && !running.contains(word)) instance.node.forceLeave(word);
             }
@@ -149,7 +153,7 @@ final class RingWorkload implements Workload {
     private void sampleWarnings() {
         for (Instance instance : probes.keySet()) {
             if (!instance.isActive()) continue;
-            String warning = instance.node.ring(LEASED).unavailableReason().orElse("");
+            String warning = ring(instance, LEASED).unavailableReason().orElse("");
             if (!warning.equals(Objects.toString(warnings.put(instance, warning), "")))
                 cluster.history.add(instance, new Warning(warning));
         }

@@ -63,10 +63,10 @@ final class RpcInvariants {
     private static void responseIsTrue(History history, Checks checks) {
         Map<String, List<Event<Handled>>> handled = handled(history);
         forAllRequests(history, (request, call) -> {
-            if (!(call.result instanceof Response response)) return;
+            if (!(call.result instanceof Response<?> response)) return;
             boolean wasHandled = handled.getOrDefault(request, List.of()).stream()
                     .anyMatch(event -> event.instance().name.equals(response.member()));
-            checks.require(wasHandled && response.asString().equals(request), call.invocation, request, call::outcome);
+            checks.require(wasHandled && response.value().equals(request), call.invocation, request, call::outcome);
         });
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine.history;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Request;
 import dev.grapevine.Response;
 import java.util.List;
@@ -39,19 +40,25 @@ final class RpcWorkload implements Workload {
 
     @Override
     public void open(Instance instance) {
-        instance.node.rpc().onRequest("echo", request -> echo(instance, request));
-        instance.node.rpc().onRequest("slow", request -> cluster.sleep(1));
+        instance.node.rpc().method("echo", Codec.STRING, Codec.STRING).onRequest(request -> {
+            echo(instance, request);
+            request.respond("");
+        });
+        instance.node.rpc().method("slow", Codec.STRING, Codec.STRING).onRequest(request -> {
+            cluster.sleep(1);
+            request.respond("");
+        });
         if (!instance.opensRings || !cluster.plan.has(Plan.Feature.RINGS)) return;
         for (String ring : List.of(RingWorkload.LEASED, RingWorkload.OPEN))
-            instance.node.rpc().onRequest(ring, request -> {
-                history.add(instance, new Handled(request.asString(), turns++));
+            instance.node.rpc().method(ring, Codec.STRING, Codec.STRING).onRequest(request -> {
+                history.add(instance, new Handled(request.value(), turns++));
                 if (cluster.hasFaults()) cluster.sleep(0.3); // so that faults strike between request and response
-                request.respond(request.asString());
+                request.respond(request.value());
             });
     }
 
-    private void echo(Instance instance, Request request) {
-        String[] parts = request.asString().split(" ", -1);
+    private void echo(Instance instance, Request<String, String> request) {
+        String[] parts = request.value().split(" ", -1);
         history.add(instance, new Handled(parts[0], turns++));
         int hops = Integer.parseInt(parts[1]);
         if (hops > 0)
@@ -78,7 +85,7 @@ final class RpcWorkload implements Workload {
         }
     }
 
-    private CompletableFuture<Response> ask(Instance instance, String member, int hops, boolean chained) {
+    private CompletableFuture<Response<String>> ask(Instance instance, String member, int hops, boolean chained) {
         String request = "q" + requests++;
         String padding = cluster.random.nextInt(20) == 0 ? "x".repeat(5000) : "";
         return history.call(
@@ -86,7 +93,8 @@ final class RpcWorkload implements Workload {
                 new Ask(request, member, hops, chained, TIMEOUT),
                 () -> instance.node
                         .rpc()
-                        .request(member, "echo", request + " " + hops + " " + padding, Cluster.duration(TIMEOUT)));
+                        .method("echo", Codec.STRING, Codec.STRING)
+                        .request(member, request + " " + hops + " " + padding, Cluster.duration(TIMEOUT)));
     }
 
     private void askOwner(Instance instance, String ring) {
@@ -95,13 +103,19 @@ final class RpcWorkload implements Workload {
         history.call(
                 instance,
                 new AskOwner(request, ring, key, OWNER_TIMEOUT),
-                () -> instance.node.rpc().requestOwner(ring, key, request, Cluster.duration(OWNER_TIMEOUT)));
+                () -> instance.node
+                        .rpc()
+                        .method(ring, Codec.STRING, Codec.STRING)
+                        .requestOwner(key, request, Cluster.duration(OWNER_TIMEOUT)));
     }
 
     private void flood(Instance instance, String member) {
         mayFlood = false;
         history.add(instance, new Flood(member));
         for (int i = 0; i < FLOOD_REQUESTS; i++)
-            instance.node.rpc().request(member, "slow", "", Cluster.duration(TIMEOUT));
+            instance.node
+                    .rpc()
+                    .method("slow", Codec.STRING, Codec.STRING)
+                    .request(member, "", Cluster.duration(TIMEOUT));
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.history;
 
+import dev.grapevine.Codec;
 import dev.grapevine.LwwMap;
 import dev.grapevine.MultiValueMap;
 import dev.grapevine.ORSet;
@@ -109,10 +110,10 @@ final class StateWorkload implements Workload {
             else common.retainAll(keys(other));
         }
         if (common != null) history.add(instance, new Common(common));
-        map(instance, "ledger").listen("", change -> history.add(instance, new Saw(change.key())));
-        map(instance, "registers").listen("", change -> {
+        map(instance, "ledger").onChange(change -> history.add(instance, new Saw(change.key())));
+        map(instance, "registers").onChange(change -> {
             cluster.blockIfSlow(instance);
-            history.add(instance, new Told(change.key(), label(change.bytes())));
+            history.add(instance, new Told(change.key(), label(change.value())));
         });
     }
 
@@ -153,8 +154,8 @@ final class StateWorkload implements Workload {
     public void finish(Instance instance) {
         read(instance);
         Set<String> siblings = new TreeSet<>();
-        for (String cart : CARTS) siblings.addAll(carts(instance).get(cart).asStrings());
-        Set<String> elements = instance.node.state().set("set").elements();
+        for (String cart : CARTS) siblings.addAll(carts(instance).get(cart).values());
+        Set<String> elements = instance.node.state().set("set", Codec.STRING).elements();
         history.add(
                 instance, new Contents(keys(instance), registers(instance), counters(instance), elements, siblings));
     }
@@ -205,7 +206,7 @@ final class StateWorkload implements Workload {
     }
 
     private void changeSet(Instance instance) {
-        ORSet set = instance.node.state().set("set");
+        ORSet<String> set = instance.node.state().set("set", Codec.STRING);
         List<String> present = List.copyOf(set.elements());
         if (present.isEmpty() || random.nextInt(3) > 0) {
             String element = "v" + values++;
@@ -217,11 +218,11 @@ final class StateWorkload implements Workload {
     }
 
     private void merge(Instance instance, String cart) {
-        MultiValueMap.Read read = carts(instance).get(cart);
+        MultiValueMap.Read<String> read = carts(instance).get(cart);
         String value = "v" + values++;
         history.call(
                 instance,
-                new Merge(cart, value, read.asStrings()),
+                new Merge(cart, value, read.values()),
                 () -> carts(instance).put(cart, value, read));
     }
 
@@ -267,11 +268,11 @@ final class StateWorkload implements Workload {
         return counters;
     }
 
-    private static LwwMap map(Instance instance, String name) {
-        return instance.node.state().lwwMap(name);
+    private static LwwMap<byte[]> map(Instance instance, String name) {
+        return instance.node.state().lwwMap(name, Codec.BYTES);
     }
 
-    private static MultiValueMap carts(Instance instance) {
-        return instance.node.state().multiValueMap("carts");
+    private static MultiValueMap<String> carts(Instance instance) {
+        return instance.node.state().multiValueMap("carts", Codec.STRING);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.history;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.testkit.SimulatedCluster;
 
@@ -37,11 +38,11 @@ final class Strangers {
 
     private Grapevine watch(Grapevine node) {
         node.onMember(change -> see(node, change.member().name()));
-        node.state().lwwMap("ledger").listen("", change -> see(node, change.key()));
-        node.topic(TopicWorkload.RELIABLE).subscribe(message -> see(node, message.origin()));
+        node.state().lwwMap("ledger", Codec.STRING).onChange(change -> see(node, change.key()));
+        node.topic(TopicWorkload.RELIABLE, Codec.STRING).onMessage(message -> see(node, message.origin()));
         if (node.name().startsWith(PREFIX)) {
-            node.state().lwwMap("ledger").put(node.name(), "");
-            node.topic(TopicWorkload.RELIABLE).publish(node.name());
+            node.state().lwwMap("ledger", Codec.STRING).put(node.name(), "");
+            node.topic(TopicWorkload.RELIABLE, Codec.STRING).publish(node.name());
         }
         return node;
     }

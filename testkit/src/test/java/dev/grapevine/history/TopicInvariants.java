@@ -1,5 +1,6 @@
 package dev.grapevine.history;
 
+import dev.grapevine.Topic;
 import dev.grapevine.history.Cluster.DeclaredFailed;
 import dev.grapevine.history.TopicWorkload.Confirmed;
 import dev.grapevine.history.TopicWorkload.Lost;
@@ -141,10 +142,11 @@ final class TopicInvariants {
                 .filter(loss -> loss.instance() == subscriber && loss.at() >= published.at())
                 .map(Event::fact)
                 .filter(loss -> loss.topic().equals(published.fact().topic()))
-                .anyMatch(loss -> loss.origin().isEmpty()
-                        || loss.origin().equals(published.instance().name)
-                                && loss.first() <= sequence
-                                && sequence <= loss.last());
+                .anyMatch(lost -> switch (lost.loss()) {
+                    case Topic.Loss.Unknown() -> true;
+                    case Topic.Loss.Range(String origin, long first, long last) ->
+                        origin.equals(published.instance().name) && first <= sequence && sequence <= last;
+                });
     }
 
     private static Map<Arrival, Double> arrivals(History history) {

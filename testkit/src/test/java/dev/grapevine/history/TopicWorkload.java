@@ -1,6 +1,8 @@
 package dev.grapevine.history;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -28,7 +30,7 @@ final class TopicWorkload implements Workload {
 
     record Received(String topic, String message, long sequence, boolean slow) {}
 
-    record Lost(String topic, String origin, long first, long last) {}
+    record Lost(String topic, Topic.Loss loss) {}
 
     record AwaitReceipts(String message, double timeout) implements History.Timed {}
 
@@ -49,18 +51,25 @@ final class TopicWorkload implements Workload {
     @Override
     public void open(Instance instance) {
         for (String name : TOPICS) {
-            Topic topic = instance.node.topic(name);
-            topic.subscribe(message -> received(instance, name, message, false));
-            topic.subscribe(message -> {
+            Topic<byte[]> topic = topic(instance, name);
+            topic.onMessage(message -> received(instance, name, message, false));
+            topic.onMessage(message -> {
                 cluster.blockIfSlow(instance);
                 received(instance, name, message, true);
             });
-            topic.onLost(loss -> history.add(instance, new Lost(name, loss.origin(), loss.first(), loss.last())));
+            topic.onLost(loss -> history.add(instance, new Lost(name, loss)));
         }
     }
 
-    private void received(Instance instance, String topic, Topic.Message message, boolean slow) {
-        history.add(instance, new Received(topic, StateWorkload.label(message.bytes()), message.sequence(), slow));
+    private static Topic<byte[]> topic(Instance instance, String name) {
+        TopicOptions options = new TopicOptions(
+                name.equals(FIFO) ? Guarantee.FIFO : Guarantee.RELIABLE,
+                name.equals(BRIEF) ? Duration.ofSeconds(5) : Duration.ofHours(12));
+        return instance.node.topic(name, Codec.BYTES, options);
+    }
+
+    private void received(Instance instance, String topic, Topic.Message<byte[]> message, boolean slow) {
+        history.add(instance, new Received(topic, StateWorkload.label(message.value()), message.sequence(), slow));
     }
 
     @Override
@@ -83,10 +92,7 @@ final class TopicWorkload implements Workload {
     }
 
     private void publish(Instance instance, String name, int bytes) {
-        Topic topic = instance.node
-                .topic(name)
-                .withGuarantee(name.equals(FIFO) ? Guarantee.FIFO : Guarantee.RELIABLE)
-                .withRetention(name.equals(BRIEF) ? Duration.ofSeconds(5) : Duration.ofHours(12));
+        Topic<byte[]> topic = topic(instance, name);
         String message = "m" + messages++;
         byte[] payload = Arrays.copyOf(message.getBytes(StandardCharsets.UTF_8), message.length() + bytes);
         history.call(

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import java.time.Duration;
@@ -18,10 +19,10 @@ class AbandonedSyncTest {
         try (SimulatedCluster cluster = SimulatedCluster.of(2, seed)) {
             cluster.settings(index -> Grapevine.builder("node-" + index).stateBytesPerSecond(64 << 10));
             cluster.awaitJoined();
-            LwwMap map = cluster.node(0).state().lwwMap("map");
+            LwwMap<byte[]> map = cluster.node(0).state().lwwMap("map", Codec.BYTES);
             for (int i = 0; i < KEYS; i++) map.put("key" + i, new byte[900]);
-            cluster.node(0).state().set("set").add("gone").join();
-            cluster.node(0).state().set("set").remove("gone").join();
+            cluster.node(0).state().set("set", Codec.STRING).add("gone").join();
+            cluster.node(0).state().set("set", Codec.STRING).remove("gone").join();
             cluster.runFor(Duration.ofMinutes(3)); // once the tombstone is collected, a newcomer must reconcile
 
             for (int i = 0; i < 12; i++) {
@@ -30,7 +31,8 @@ class AbandonedSyncTest {
             }
 
             cluster.node(1).initialSync(Duration.ofSeconds(30)).join(); // the transfer itself takes 15 s
-            assertThat(cluster.node(1).state().lwwMap("map").keys()).hasSize(KEYS);
+            assertThat(cluster.node(1).state().lwwMap("map", Codec.BYTES).keys())
+                    .hasSize(KEYS);
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.WriteResult;
@@ -35,10 +36,10 @@ class AddressReuseTest {
             this.cluster = cluster;
             cluster.deploy(node -> {
                 node.onMember(change -> see(node, "member", change.member().name()));
-                node.state().lwwMap("map").listen("", change -> see(node, "key", change.key()));
-                node.topic("topic").subscribe(message -> see(node, "message", message.asString()));
+                node.state().lwwMap("map", Codec.STRING).onChange(change -> see(node, "key", change.key()));
+                node.topic("topic", Codec.STRING).onMessage(message -> see(node, "message", message.value()));
                 node.onRumor(rumor -> see(node, "rumor", rumor.asString()));
-                node.onQuery(query -> see(node, "query", query.sender()));
+                node.query("who", Codec.STRING, Codec.STRING).onRequest(query -> see(node, "query", query.sender()));
                 return node;
             });
             cluster.awaitJoined();
@@ -51,11 +52,11 @@ class AddressReuseTest {
         void work() {
             for (Grapevine node : cluster.up()) {
                 node.state()
-                        .lwwMap("map")
+                        .lwwMap("map", Codec.BYTES)
                         .put(node.name(), new byte[cluster.random().nextBoolean() ? 10 : 5_000]);
-                node.topic("topic").publish(node.name());
+                node.topic("topic", Codec.STRING).publish(node.name());
                 node.gossip(node.name());
-                node.query("who").send();
+                node.query("who", Codec.STRING, Codec.STRING).send("");
             }
         }
 
@@ -65,11 +66,11 @@ class AddressReuseTest {
             Grapevine writer = cluster.up().getLast();
             assertThat(writer.members()).extracting(Member::name).allMatch(member -> member.startsWith(name));
             writer.state()
-                    .lwwMap("map")
+                    .lwwMap("map", Codec.STRING)
                     .put(name, "last")
                     .thenCompose(WriteResult::replicatedToAll)
                     .join();
-            writer.topic("topic")
+            writer.topic("topic", Codec.STRING)
                     .publish(name)
                     .thenCompose(Topic.Publication::deliveredToAll)
                     .join();
@@ -116,7 +117,7 @@ class AddressReuseTest {
 
             if (isSuspend) cluster.simulation().suspend(cluster.host(1));
             else cluster.pause(1);
-            cluster.node(VICTIM).state().lwwMap("map").put("orders", "unread");
+            cluster.node(VICTIM).state().lwwMap("map", Codec.STRING).put("orders", "unread");
             cluster.runFor(Duration.ofSeconds(seconds));
             cluster.reuseAddress(VICTIM, billing.cluster);
             cluster.runFor(Duration.ofSeconds(1));

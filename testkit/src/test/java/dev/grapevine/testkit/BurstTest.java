@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -58,7 +59,7 @@ class BurstTest {
         int[] delivered = new int[cluster.size()];
         for (int i = 0; i < cluster.size(); i++) {
             int node = i;
-            cluster.node(node).topic("t").subscribe(message -> delivered[node]++);
+            cluster.node(node).topic("t", Codec.BYTES).onMessage(message -> delivered[node]++);
         }
         return delivered;
     }
@@ -83,7 +84,7 @@ class BurstTest {
 
     private static void publishHalf(SimulatedCluster cluster) {
         for (int i = 0; i < MESSAGES / 2; i++) {
-            cluster.node(PUBLISHER).topic("t").publish(new byte[128]);
+            cluster.node(PUBLISHER).topic("t", Codec.BYTES).publish(new byte[128]);
             if (i % 4 == 3) cluster.runFor(Duration.ofMillis(1));
         }
     }

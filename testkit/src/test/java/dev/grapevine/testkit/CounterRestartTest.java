@@ -46,7 +46,7 @@ class CounterRestartTest {
     void aReaderNeverSeesTheCounterFallWhileOldRunsAreCompacted(SimulatedCluster cluster) {
         Grapevine reader = cluster.node(2);
         long[] last = {0};
-        reader.state().counter("c").listen(value -> {
+        reader.state().counter("c").onChange(value -> {
             assertThat(value).isGreaterThan(last[0]);
             last[0] = value;
         });

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Codec;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import dev.grapevine.sim.Partition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +32,7 @@ class DeliveryReceiptTest {
     void aFailedMemberDoesNotStandInForALiveOne(SimulatedCluster cluster) {
         blockLargeMessages(cluster);
         Topic.Publication publication =
-                cluster.node(0).topic("t").publish(LARGE).join();
+                cluster.node(0).topic("t", Codec.BYTES).publish(LARGE).join();
         Duration start = cluster.now();
         CompletableFuture<Topic.Delivery> all = publication.deliveredToAll();
         cluster.runFor(Duration.ofSeconds(2));
@@ -45,10 +47,10 @@ class DeliveryReceiptTest {
 
     @GrapevineTest(nodes = 3, seeds = 3)
     void theWaitEndsWhenTheMessageExpires(SimulatedCluster cluster) {
-        Topic topic = cluster.node(0).topic("t");
+        Topic<byte[]> topic =
+                cluster.node(0).topic("t", Codec.BYTES, TopicOptions.DEFAULT.withRetention(Duration.ofSeconds(5)));
         blockLargeMessages(cluster);
-        Topic.Publication stuck =
-                topic.withRetention(Duration.ofSeconds(5)).publish(LARGE).join();
+        Topic.Publication stuck = topic.publish(LARGE).join();
 
         assertThat(missing(stuck.deliveredToAll())).containsExactly("node-1");
         assertThat(cluster.now()).isLessThan(Duration.ofSeconds(10));
@@ -57,8 +59,8 @@ class DeliveryReceiptTest {
     @GrapevineTest(nodes = 3, seeds = 3)
     void aLateMessageDoesNotHideTheReceiptOfAnEarlierOne(SimulatedCluster cluster) {
         blockLargeMessages(cluster);
-        Topic topic = cluster.node(0).topic("t");
-        Topic.Publication small = topic.publish("small").join();
+        Topic<byte[]> topic = cluster.node(0).topic("t", Codec.BYTES);
+        Topic.Publication small = topic.publish(new byte[5]).join();
         CompletableFuture<Topic.Delivery> large = topic.publish(LARGE).join().deliveredToAll(Duration.ofSeconds(10));
         cluster.runFor(Duration.ofMillis(500));
 
@@ -69,11 +71,12 @@ class DeliveryReceiptTest {
     @GrapevineTest(nodes = 3, seeds = 3)
     void aMemberThatGaveAMessageUpDoesNotAcknowledgeIt(SimulatedCluster cluster) {
         blockLargeMessages(cluster);
-        Topic topic = cluster.node(0).topic("t").withRetention(Duration.ofMinutes(10));
+        Topic<byte[]> topic =
+                cluster.node(0).topic("t", Codec.BYTES, TopicOptions.DEFAULT.withRetention(Duration.ofMinutes(10)));
         List<Topic.Loss> losses = new ArrayList<>();
-        cluster.node(1).topic("t").onLost(losses::add);
+        cluster.node(1).topic("t", Codec.BYTES).onLost(losses::add);
         Topic.Publication stuck = topic.publish(LARGE).join();
-        Topic.Publication next = topic.publish("small").join();
+        Topic.Publication next = topic.publish(new byte[5]).join();
         cluster.eventually("node-1 gives up", Duration.ofMinutes(2), () -> !losses.isEmpty());
 
         assertThat(next.deliveredToAll().join()).isEqualTo(new Topic.Delivery(3, 3));
@@ -83,7 +86,7 @@ class DeliveryReceiptTest {
     @GrapevineTest(nodes = 2, seeds = 3)
     void aNodeThatHasNotJoinedIsNotEveryone(SimulatedCluster cluster) {
         Topic.Delivery delivery = cluster.add()
-                .topic("t")
+                .topic("t", Codec.STRING)
                 .publish("early")
                 .join()
                 .deliveredToAll()
@@ -94,9 +97,14 @@ class DeliveryReceiptTest {
 
     @GrapevineTest(nodes = 3, seeds = 1)
     void aQueryNamesWhoDidNotRespond(SimulatedCluster cluster) {
-        cluster.node(0).onQuery("q", request -> request.respond("here"));
-        cluster.node(2).onQuery("q", request -> request.respond("here"));
+        cluster.node(0).query("q", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("here"));
+        cluster.node(2).query("q", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("here"));
 
-        assertThat(cluster.node(0).query("q").send().join().missing()).containsExactly("node-1");
+        assertThat(cluster.node(0)
+                        .query("q", Codec.STRING, Codec.STRING)
+                        .send("")
+                        .join()
+                        .missing())
+                .containsExactly("node-1");
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LeaveResult;
 import dev.grapevine.core.Event;
@@ -31,7 +32,7 @@ class DrainTest {
             Grapevine writer = cluster.node(0);
             Grapevine other = cluster.node(4);
             int[] heard = new int[1];
-            other.topic("t").subscribe(message -> heard[0]++);
+            other.topic("t", Codec.BYTES).onMessage(message -> heard[0]++);
             other.onRumor(rumor -> heard[0]++);
             List<CompletableFuture<?>> writes = new ArrayList<>();
             for (int i = 0; i < count; i++) {
@@ -39,8 +40,9 @@ class DrainTest {
                 cluster.random().nextBytes(value);
                 writes.add(
                         switch (kind) {
-                            case "map" -> writer.state().lwwMap("m").put("k" + i, value);
-                            case "topic" -> writer.topic("t").publish(value);
+                            case "map" ->
+                                writer.state().lwwMap("m", Codec.BYTES).put("k" + i, value);
+                            case "topic" -> writer.topic("t", Codec.BYTES).publish(value);
                             default -> writer.gossip(value);
                         });
             }
@@ -50,7 +52,8 @@ class DrainTest {
             cluster.runFor(Duration.ofSeconds(20));
 
             assertThat(writer.leave().join().unconfirmed()).isEmpty();
-            assertThat(heard[0] + other.state().lwwMap("m").keys().size()).isEqualTo(count);
+            assertThat(heard[0] + other.state().lwwMap("m", Codec.BYTES).keys().size())
+                    .isEqualTo(count);
         }
     }
 
@@ -64,7 +67,7 @@ class DrainTest {
             for (int i = 0; i < 5; i++) {
                 byte[] value = new byte[1 << 20];
                 cluster.random().nextBytes(value);
-                cluster.node(0).state().lwwMap("m").put("k" + i, value);
+                cluster.node(0).state().lwwMap("m", Codec.BYTES).put("k" + i, value);
             }
             cluster.runFor(Duration.ofSeconds(20));
             cluster.crash(0);
@@ -74,7 +77,8 @@ class DrainTest {
 
             assertThat(cluster.node(1).leave().join().isDrained()).isEqualTo(isDrained);
 
-            assertThat(newcomer.state().lwwMap("m").keys().size() == 5).isEqualTo(isDrained);
+            assertThat(newcomer.state().lwwMap("m", Codec.BYTES).keys().size() == 5)
+                    .isEqualTo(isDrained);
             newcomer.initialSync()
                     .exceptionally(error -> {
                         assertThat(((ClusterTimeoutException) error.getCause()).missing())
@@ -90,7 +94,11 @@ class DrainTest {
         // Large values travel over TCP, so only node-1 can get this one while all members stay alive.
         Partition noTcp = new Partition.Groups(new int[] {0, 0, 1, 1});
         cluster.simulation().network().partition(noTcp, Partition.Scope.TCP);
-        cluster.node(0).state().lwwMap("m").put("k", new byte[2_000_000]).join();
+        cluster.node(0)
+                .state()
+                .lwwMap("m", Codec.BYTES)
+                .put("k", new byte[2_000_000])
+                .join();
         assertThat(cluster.node(0).leave().join().isDrained()).isTrue();
         cluster.after(
                 Duration.ofSeconds(2), () -> cluster.simulation().network().heal(noTcp));
@@ -100,7 +108,7 @@ class DrainTest {
         cluster.eventually(
                 "the others have it",
                 Duration.ofSeconds(20),
-                () -> cluster.node(3).state().lwwMap("m").get("k").isPresent());
+                () -> cluster.node(3).state().lwwMap("m", Codec.BYTES).get("k").isPresent());
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
@@ -153,7 +161,7 @@ class DrainTest {
         cluster.awaitJoined();
         Grapevine node = cluster.node(0);
         List<Event> events = new ArrayList<>();
-        node.listen(events::add);
+        node.onEvent(events::add);
         cluster.partition(0);
         writeOneOfEach(node);
 
@@ -188,7 +196,7 @@ class DrainTest {
         cluster.eventually(
                 "it arrives",
                 Duration.ofSeconds(5),
-                () -> cluster.node(1).state().lwwMap("m").get("k").isPresent());
+                () -> cluster.node(1).state().lwwMap("m", Codec.BYTES).get("k").isPresent());
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
@@ -199,15 +207,15 @@ class DrainTest {
 
         for (CompletableFuture<?> write : List.of(
                 node.gossip("r"),
-                node.topic("t").publish("m"),
-                node.state().set("s").add("e"),
+                node.topic("t", Codec.STRING).publish("m"),
+                node.state().set("s", Codec.STRING).add("e"),
                 node.state().counter("c").add(1)))
             assertThatThrownBy(write::join).hasMessageContaining("leaving");
     }
 
     private static void writeOneOfEach(Grapevine node) {
-        node.state().lwwMap("m").put("k", "v").join();
-        node.topic("t").publish("m").join();
+        node.state().lwwMap("m", Codec.STRING).put("k", "v").join();
+        node.topic("t", Codec.STRING).publish("m").join();
         node.gossip("r").join();
     }
 

@@ -3,6 +3,7 @@ package dev.grapevine.testkit;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.WriteResult;
@@ -19,7 +20,7 @@ class DualStackTest {
         cluster.awaitJoined();
         cluster.node(4)
                 .state()
-                .lwwMap("m")
+                .lwwMap("m", Codec.BYTES)
                 .put("k", new byte[100_000])
                 .thenCompose(WriteResult::replicatedToAll)
                 .join();
@@ -59,7 +60,7 @@ class DualStackTest {
         cluster.awaitJoined();
         cluster.runFor(ofSeconds(2));
         for (int i = 0; i < NODES - 1; i++) {
-            cluster.node(i).state().lwwMap("m").put("k" + i, "v").join();
+            cluster.node(i).state().lwwMap("m", Codec.STRING).put("k" + i, "v").join();
             assertThat(cluster.node(i).leave().join().unconfirmed()).isEmpty();
         }
     }

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.WriteResult;
@@ -51,7 +52,9 @@ class EncryptionSwitchTest {
             Arrays.fill(stages, Stage.NO_KEY);
             cluster.settings(
                     i -> stages[i].settings.apply(Grapevine.builder("node-" + i).transport(transport)));
-            cluster.deploy(node -> node.rpc().onRequest("echo", request -> request.respond(request.bytes())));
+            cluster.deploy(node -> node.rpc()
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .onRequest(request -> request.respond(request.value())));
             cluster.awaitJoined();
             eavesdrop(cluster);
 
@@ -69,7 +72,7 @@ class EncryptionSwitchTest {
                 cluster.node(i).close();
                 Grapevine restarted = cluster.start(i);
                 restarted.initialSync(LIMIT).join();
-                assertThat(restarted.state().lwwMap("map").keys()).hasSize(writes);
+                assertThat(restarted.state().lwwMap("map", Codec.STRING).keys()).hasSize(writes);
                 useEveryPath(cluster);
             }
     }
@@ -80,10 +83,15 @@ class EncryptionSwitchTest {
                 description, LIMIT, () -> cluster.nodes().stream().allMatch(node -> node.liveMembers() == NODES));
         List<CompletableFuture<?>> calls = new ArrayList<>();
         for (Grapevine node : cluster.nodes()) {
-            calls.add(
-                    node.state().lwwMap("map").put("key" + writes++, SECRET).thenCompose(WriteResult::replicatedToAll));
-            calls.add(node.topic("topic").publish(SECRET.repeat(100)).thenCompose(Topic.Publication::deliveredToAll));
-            for (Grapevine other : cluster.nodes()) calls.add(node.rpc().request(other.name(), "echo", SECRET));
+            calls.add(node.state()
+                    .lwwMap("map", Codec.STRING)
+                    .put("key" + writes++, SECRET)
+                    .thenCompose(WriteResult::replicatedToAll));
+            calls.add(node.topic("topic", Codec.STRING)
+                    .publish(SECRET.repeat(100))
+                    .thenCompose(Topic.Publication::deliveredToAll));
+            for (Grapevine other : cluster.nodes())
+                calls.add(node.rpc().method("echo", Codec.STRING, Codec.STRING).request(other.name(), SECRET));
         }
         cluster.eventually(description, LIMIT, () -> calls.stream().allMatch(CompletableFuture::isDone));
         calls.forEach(CompletableFuture::join);
@@ -96,7 +104,7 @@ class EncryptionSwitchTest {
     }
 
     private void eavesdrop(SimulatedCluster cluster) {
-        cluster.simulation().observe(new Observer() {
+        cluster.simulation().onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.SendDatagram datagram) read(datagram.packet());

@@ -6,6 +6,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.MultiValueMap;
@@ -33,16 +34,16 @@ class ExpiryTest {
         cluster.close();
     }
 
-    private LwwMap map(int node) {
-        return cluster.node(node).state().lwwMap("m");
+    private LwwMap<String> map(int node) {
+        return cluster.node(node).state().lwwMap("m", Codec.STRING);
     }
 
-    private MultiValueMap siblings(int node) {
-        return cluster.node(node).state().multiValueMap("m");
+    private MultiValueMap<String> siblings(int node) {
+        return cluster.node(node).state().multiValueMap("m", Codec.STRING);
     }
 
-    private NodeState nodeState(int node) {
-        return cluster.node(node).state().nodeState();
+    private NodeState<String> nodeState(int node) {
+        return cluster.node(node).state().nodeState(Codec.STRING);
     }
 
     private void setClock(int node, long offsetMillis) {
@@ -55,9 +56,9 @@ class ExpiryTest {
 
     /** Writes one value of each type. */
     private void putAll(int node, int bytes) {
-        map(node).put("k", new byte[bytes], TTL);
-        siblings(node).put("k", new byte[bytes], TTL);
-        cluster.await(nodeState(node).put("k", new byte[bytes], TTL));
+        map(node).put("k", "x".repeat(bytes), TTL);
+        siblings(node).put("k", "x".repeat(bytes), TTL);
+        cluster.await(nodeState(node).put("k", "x".repeat(bytes), TTL));
     }
 
     private int size(int node) {
@@ -75,13 +76,11 @@ class ExpiryTest {
         setClock(2, -5_000); // learns of the expiry from the writer
         List<String> told = new ArrayList<>();
         for (int node = 0; node < 3; node++) {
-            map(node).listen("", change -> told.add(describe(change.bytes(), change.expired())));
-            nodeState(node).listen("", change -> told.add(describe(change.bytes(), change.expired())));
+            map(node).onChange(change -> told.add(describe(change.value(), change.expired())));
+            nodeState(node).onChange(change -> told.add(describe(change.value(), change.expired())));
             siblings(node)
-                    .listen(
-                            "",
-                            change -> told.add(
-                                    "siblings " + change.current().values().size()));
+                    .onChange(change ->
+                            told.add("siblings " + change.current().values().size()));
         }
         putAll(0, bytes);
         cluster.runFor(TTL.minusMillis(50));
@@ -94,20 +93,20 @@ class ExpiryTest {
         assertThat(map(1).get("k")).isEmpty();
         assertThat(map(1).keys()).isEmpty();
         assertThat(siblings(1).keys()).isEmpty();
-        assertThat(nodeState(1).of(cluster.node(0).name())).isEmpty();
+        assertThat(nodeState(1).asMap(cluster.node(0).name())).isEmpty();
         cluster.runFor(ofMinutes(21));
         assertThat(told).hasSize(9).containsOnly("expired", "siblings 0");
     }
 
-    private static String describe(byte[] bytes, boolean expired) {
-        return expired ? "expired" : bytes == null ? "deleted" : "value";
+    private static String describe(String value, boolean expired) {
+        return expired ? "expired" : value == null ? "deleted" : "value";
     }
 
     @Test
     void theNextWriteReplacesTheDeadline() {
         cluster.awaitJoined();
         List<Boolean> expired = new ArrayList<>();
-        map(2).listenToKey("deleted", change -> expired.add(change.expired()));
+        map(2).onKeyChange("deleted", change -> expired.add(change.expired()));
         for (String key : List.of("renewed", "permanent", "deleted")) map(0).put(key, "1", TTL);
         cluster.runFor(ofSeconds(20));
         map(1).put("renewed", "1", TTL);
@@ -138,7 +137,7 @@ class ExpiryTest {
             cluster.runFor(wait);
             for (int node = 0; node < 3; node++) {
                 assertThat(map(node).keys()).containsExactly("newer");
-                assertThat(siblings(node).get("k").asStrings()).containsExactly("permanent");
+                assertThat(siblings(node).get("k").values()).containsExactly("permanent");
             }
         }
     }
@@ -146,17 +145,17 @@ class ExpiryTest {
     @Test
     void anExpiredSiblingHidesNoOtherOne() {
         cluster.awaitJoined();
-        MultiValueMap.Read nothing = siblings(0).get("k");
+        MultiValueMap.Read<String> nothing = siblings(0).get("k");
         siblings(0).put("k", "permanent", nothing);
         siblings(0).put("k", "expiring", nothing, TTL);
         cluster.runFor(ofSeconds(1));
         setClock(1, HOUR_MILLIS);
         cluster.runFor(ofSeconds(2));
         assertThat(siblings(1).keys()).containsExactly("k");
-        assertThat(siblings(1).get("k").asStrings()).containsExactly("permanent");
-        assertThat(siblings(2).get("k").asStrings()).hasSize(2);
+        assertThat(siblings(1).get("k").values()).containsExactly("permanent");
+        assertThat(siblings(2).get("k").values()).hasSize(2);
         cluster.runFor(TTL);
-        assertThat(siblings(2).get("k").asStrings()).containsExactly("permanent");
+        assertThat(siblings(2).get("k").values()).containsExactly("permanent");
     }
 
     @ParameterizedTest
@@ -219,7 +218,7 @@ class ExpiryTest {
         setClock(0, -HOUR_MILLIS);
         cluster.start(0);
         assertThat(size(0)).isEqualTo(1);
-        assertThat(nodeState(0).getString("n0", "kept")).hasValue("permanent");
+        assertThat(nodeState(0).get("n0", "kept")).hasValue("permanent");
     }
 
     @ParameterizedTest
@@ -248,7 +247,7 @@ class ExpiryTest {
         cluster.awaitJoined();
         for (int writer : new int[] {1, 0, 2}) {
             for (int i = 0; i < 3; i++) {
-                byte[] value = new byte[(4 << 20) + i];
+                String value = "x".repeat((4 << 20) + i);
                 cluster.await(cluster.await(map(writer).put(writer + "/" + i, value, TTL))
                         .replicatedToAll());
             }

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.Ring;
@@ -34,11 +35,11 @@ final class FeatureTour {
     }
 
     private Ring open(Grapevine node) {
-        node.rpc().onRequest("echo", request -> request.respond(request.bytes()));
-        node.onQuery(query -> query.respond("here"));
+        node.rpc().method("echo", Codec.BYTES, Codec.BYTES).onRequest(request -> request.respond(request.value()));
+        node.query("who", Codec.STRING, Codec.STRING).onRequest(query -> query.respond("here"));
         node.onRumor(rumor -> received.merge("rumors", 1, Integer::sum));
         for (String topic : List.of("one", "many", "large"))
-            node.topic(topic).subscribe(message -> received.merge(topic, 1, Integer::sum));
+            node.topic(topic, Codec.BYTES).onMessage(message -> received.merge(topic, 1, Integer::sum));
         node.onMember(change -> {
             if (change.kind() != MembershipEvent.Kind.FAILED) return;
             String name = change.member().name();
@@ -63,13 +64,16 @@ final class FeatureTour {
     }
 
     private void state(Grapevine first, Grapevine last) {
-        within("a small value", map(first).put("small", "v").thenCompose(WriteResult::replicatedToAll));
-        for (int i = 0; i < 200; i++) first.state().nodeState().put("key" + i, bytesBelow(40));
+        within("a small value", map(first).put("small", new byte[1]).thenCompose(WriteResult::replicatedToAll));
+        for (int i = 0; i < 200; i++) first.state().nodeState(Codec.BYTES).put("key" + i, bytesBelow(40));
         within(
                 "200 small values",
                 () -> cluster.up().stream()
-                        .allMatch(node ->
-                                node.state().nodeState().of(first.name()).size() == 200));
+                        .allMatch(node -> node.state()
+                                        .nodeState(Codec.BYTES)
+                                        .asMap(first.name())
+                                        .size()
+                                == 200));
         within("a value of 2 kB", map(last).put("2 kB", new byte[2_000]).thenCompose(WriteResult::replicatedToAll));
         within(
                 "a value of 200 kB",
@@ -77,26 +81,33 @@ final class FeatureTour {
     }
 
     private void messages(Grapevine first, Grapevine last) {
-        first.topic("one").publish(new byte[1_310]); // fits a packet on Ethernet, but not in a tunnel
+        first.topic("one", Codec.BYTES).publish(new byte[1_310]); // fits a packet on Ethernet, but not in a tunnel
         awaitEverywhere("a message of 1,310 bytes", "one", 1);
-        for (int i = 0; i < 200; i++) first.topic("many").publish(bytesBelow(100));
+        for (int i = 0; i < 200; i++) first.topic("many", Codec.BYTES).publish(bytesBelow(100));
         awaitEverywhere("200 small messages", "many", 200);
-        first.topic("large").publish(new byte[20_000]);
+        first.topic("large", Codec.BYTES).publish(new byte[20_000]);
         awaitEverywhere("a message of 20 kB", "large", 1);
         within(
                 "a message of 1.1 MB",
-                last.topic("large").publish(new byte[1_100_000]).thenCompose(Topic.Publication::deliveredToAll));
+                last.topic("large", Codec.BYTES)
+                        .publish(new byte[1_100_000])
+                        .thenCompose(Topic.Publication::deliveredToAll));
         for (int i = 0; i < 100; i++) first.gossip(bytesBelow(40));
         awaitEverywhere("100 rumors", "rumors", 100);
     }
 
     private void requests(Grapevine from, Grapevine to) {
         for (int bytes : new int[] {10, 1_280, 100_000}) {
-            var response = from.rpc().request(to.name(), "echo", new byte[bytes], LIMIT);
-            assertThat(within("a request of " + bytes + " bytes", response).bytes())
+            var response =
+                    from.rpc().method("echo", Codec.BYTES, Codec.BYTES).request(to.name(), new byte[bytes], LIMIT);
+            assertThat(within("a request of " + bytes + " bytes", response).value())
                     .hasSize(bytes);
         }
-        assertThat(within("a query", from.query("who").send()).responses()).hasSize(cluster.size());
+        assertThat(within(
+                                "a query",
+                                from.query("who", Codec.STRING, Codec.STRING).send(""))
+                        .responses())
+                .hasSize(cluster.size());
     }
 
     private void failoverAndRestart() {
@@ -140,7 +151,7 @@ final class FeatureTour {
         return new byte[cluster.random().nextInt(limit)];
     }
 
-    private static LwwMap map(Grapevine node) {
-        return node.state().lwwMap("map");
+    private static LwwMap<byte[]> map(Grapevine node) {
+        return node.state().lwwMap("map", Codec.BYTES);
     }
 }

@@ -3,6 +3,7 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.runtime.Binding;
@@ -77,11 +78,17 @@ class FullQueueTest {
     void aRejectedHandlerCanBeRegisteredLater(SimulatedCluster cluster) {
         Grapevine node = addOverloaded(cluster);
         isFull = true;
-        assertThatThrownBy(() -> node.rpc().onRequest("h", request -> {}))
+        assertThatThrownBy(() ->
+                        node.rpc().method("h", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("")))
                 .isInstanceOf(RejectedExecutionException.class);
         isFull = false;
-        node.rpc().onRequest("h", request -> request.respond("here"));
-        assertThat(cluster.node(0).rpc().request(node.name(), "h", "").join().asString())
+        node.rpc().method("h", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("here"));
+        assertThat(cluster.node(0)
+                        .rpc()
+                        .method("h", Codec.STRING, Codec.STRING)
+                        .request(node.name(), "")
+                        .join()
+                        .value())
                 .isEqualTo("here");
     }
 }

@@ -2,8 +2,10 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
@@ -16,10 +18,14 @@ import org.junit.jupiter.api.Test;
 class HandoffTest {
     private final List<String> events = new ArrayList<>();
 
+    private static Ring ring(Grapevine node) {
+        return node.ring("r", RingOptions.exclusive(3));
+    }
+
     private static String keyOfFirstNode(SimulatedCluster cluster) {
-        for (Grapevine node : cluster.nodes()) node.ring("r").quorum(3);
+        for (Grapevine node : cluster.nodes()) ring(node);
         cluster.runFor(Duration.ofSeconds(5));
-        Ring ring = cluster.node(0).ring("r");
+        Ring ring = ring(cluster.node(0));
         return IntStream.range(0, 100)
                 .mapToObj(i -> "key-" + i)
                 .filter(ring::owns)
@@ -29,7 +35,7 @@ class HandoffTest {
 
     private void recordAssignments(SimulatedCluster cluster, String key) {
         for (int i = 1; i < 3; i++)
-            cluster.node(i).ring("r").onAssigned(keys -> {
+            ring(cluster.node(i)).onAssigned(keys -> {
                 if (keys.test(key)) events.add("assigned");
             });
     }
@@ -38,25 +44,27 @@ class HandoffTest {
     void aLeavingNodeHandsOffFirst(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         recordAssignments(cluster, key);
-        cluster.node(0).ring("r").onRevoked(keys -> {
+        ring(cluster.node(0)).onRevoked(keys -> {
             cluster.runFor(Duration.ofSeconds(5));
             events.add("released");
         });
         cluster.node(0).leave().join();
         cluster.runFor(Duration.ofSeconds(5));
         assertThat(events).containsExactly("released", "assigned");
-        assertThat(cluster.node(0).ring("r").owns(key)).isFalse();
+        assertThat(ring(cluster.node(0)).owns(key)).isFalse();
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
     void theNextOwnerWaitsForARunningRequest(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         recordAssignments(cluster, key);
-        cluster.node(0).rpc().onRequest("r", request -> {
+        cluster.node(0).rpc().method("r", Codec.STRING, Codec.STRING).onRequest(request -> {
             cluster.runFor(Duration.ofSeconds(5));
             events.add("handled");
+            request.respond("");
         });
-        var response = cluster.node(1).rpc().requestOwner("r", key, "");
+        var response =
+                cluster.node(1).rpc().method("r", Codec.STRING, Codec.STRING).requestOwner(key, "");
         cluster.runFor(Duration.ofSeconds(1));
         cluster.node(0).close();
         cluster.runFor(Duration.ofSeconds(5));
@@ -73,19 +81,25 @@ class HandoffTest {
         cluster.crash(1);
         cluster.crash(2);
         cluster.runFor(Duration.ofSeconds(60));
-        assertThat(cluster.node(0).ring("r").owns(key)).isFalse();
+        assertThat(ring(cluster.node(0)).owns(key)).isFalse();
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
     void aHandlerMayCloseItsNode(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         recordAssignments(cluster, key);
-        cluster.node(0).rpc().onRequest("r", request -> {
+        cluster.node(0).rpc().method("r", Codec.STRING, Codec.STRING).onRequest(request -> {
             cluster.node(0).close();
             cluster.runFor(Duration.ofSeconds(3));
             events.add("handled");
+            request.respond("");
         });
-        assertThat(cluster.node(1).rpc().requestOwner("r", key, "").join().member())
+        assertThat(cluster.node(1)
+                        .rpc()
+                        .method("r", Codec.STRING, Codec.STRING)
+                        .requestOwner(key, "")
+                        .join()
+                        .member())
                 .isEqualTo("node-0");
         cluster.runFor(Duration.ofSeconds(5));
         assertThat(events).containsExactly("handled", "assigned");
@@ -95,8 +109,8 @@ class HandoffTest {
     @GrapevineTest(nodes = 3, seeds = 2)
     void aListenerMayCloseItsNode(SimulatedCluster cluster) {
         keyOfFirstNode(cluster);
-        cluster.node(0).ring("r").onRevoked(keys -> cluster.node(0).close());
-        cluster.add().ring("r").quorum(3);
+        ring(cluster.node(0)).onRevoked(keys -> cluster.node(0).close());
+        ring(cluster.add());
         cluster.runFor(Duration.ofSeconds(10));
         assertThat(cluster.node(1).member("node-0").orElseThrow().status()).isEqualTo(Status.LEFT);
     }
@@ -118,7 +132,7 @@ class HandoffTest {
 
     private void beginSlowClose(SimulatedCluster cluster) {
         keyOfFirstNode(cluster);
-        cluster.node(0).ring("r").onRevoked(keys -> {
+        ring(cluster.node(0)).onRevoked(keys -> {
             cluster.runFor(Duration.ofSeconds(30));
             events.add("released");
         });
@@ -129,7 +143,7 @@ class HandoffTest {
     @GrapevineTest(nodes = 3, seeds = 2)
     void aNodeThatHasStoppedOwnsNothing(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
-        Ring ring = cluster.node(0).ring("r");
+        Ring ring = ring(cluster.node(0));
         ring.onRevoked(keys -> events.add("lost " + keys.test(key)));
         cluster.node(0).kill();
         assertThat(ring.owns(key)).isFalse();
@@ -142,7 +156,8 @@ class HandoffTest {
     void keysMoveDespiteAWriteBacklog(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         recordAssignments(cluster, key);
-        for (int i = 0; i < 9_000; i++) cluster.node(1).state().lwwMap("load").put("key-" + i, new byte[1_000]);
+        for (int i = 0; i < 9_000; i++)
+            cluster.node(1).state().lwwMap("load", Codec.BYTES).put("key-" + i, new byte[1_000]);
         cluster.runFor(Duration.ofSeconds(1));
         cluster.node(0).close();
         cluster.eventually("the key has its next owner", Duration.ofSeconds(1), () -> !events.isEmpty());

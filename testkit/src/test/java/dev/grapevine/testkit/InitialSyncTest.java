@@ -3,6 +3,7 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,29 +28,30 @@ class InitialSyncTest {
     @GrapevineTest(nodes = 6, seeds = 4)
     void aNewcomerHasWhatTheOthersHadDespiteAPartitionAndLoss(SimulatedCluster cluster) {
         for (int i = 0; i < 2000; i++)
-            cluster.node(i % 6).state().lwwMap("config").put("key-" + i, "value " + i);
-        cluster.node(1).state().lwwMap("config").put("large", "x".repeat(300_000));
+            cluster.node(i % 6).state().lwwMap("config", Codec.STRING).put("key-" + i, "value " + i);
+        cluster.node(1).state().lwwMap("config", Codec.STRING).put("large", "x".repeat(300_000));
         cluster.node(2).gossip("a rumor");
-        cluster.node(3).topic("orders").publish("a message");
+        cluster.node(3).topic("orders", Codec.STRING).publish("a message");
         cluster.runFor(Duration.ofSeconds(5));
         cluster.loss(0.1);
 
         Grapevine late = cluster.add();
         List<String> received = new ArrayList<>();
         late.onRumor(rumor -> received.add(rumor.asString()));
-        late.topic("orders").subscribe(message -> received.add(message.asString()));
+        late.topic("orders", Codec.STRING).onMessage(message -> received.add(message.value()));
         Fault split = cluster.partition(6);
         CompletableFuture<Void> synced = late.initialSync(Duration.ofMinutes(5));
         cluster.runFor(Duration.ofSeconds(3));
         assertThat(synced).isNotDone();
         split.heal();
         for (int i = 0; i < 100; i++)
-            cluster.node(i % 6).state().lwwMap("config").put("later-" + i, "value");
+            cluster.node(i % 6).state().lwwMap("config", Codec.STRING).put("later-" + i, "value");
 
         cluster.await(synced);
         for (int i = 0; i < 2000; i++)
-            assertThat(late.state().lwwMap("config").getString("key-" + i)).contains("value " + i);
-        assertThat(late.state().lwwMap("config").getString("large")).isPresent();
+            assertThat(late.state().lwwMap("config", Codec.STRING).get("key-" + i))
+                    .contains("value " + i);
+        assertThat(late.state().lwwMap("config", Codec.STRING).get("large")).isPresent();
         assertThat(received).containsExactlyInAnyOrder("a rumor", "a message");
     }
 
@@ -64,9 +66,13 @@ class InitialSyncTest {
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void initialSyncDuringStartupWaitsForTheSeeds(SimulatedCluster cluster) {
-        cluster.node(0).state().lwwMap("config").put("mode", "blue").join();
+        cluster.node(0)
+                .state()
+                .lwwMap("config", Codec.STRING)
+                .put("mode", "blue")
+                .join();
         var seen = cluster.deploy(node -> node.initialSync(Duration.ofSeconds(9))
-                .thenApply(ready -> node.state().lwwMap("config").getString("mode")));
+                .thenApply(ready -> node.state().lwwMap("config", Codec.STRING).get("mode")));
         assertThat(seen.on(cluster.add()).join()).contains("blue");
     }
 

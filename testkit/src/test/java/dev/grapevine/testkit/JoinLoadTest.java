@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import java.time.Duration;
@@ -43,7 +44,7 @@ class JoinLoadTest {
         for (int i = 0; i < STATE_BYTES / valueBytes; i++) {
             byte[] value = new byte[valueBytes];
             cluster.random().nextBytes(value);
-            cluster.node(i % 3).state().lwwMap("m").put("k" + i, value);
+            cluster.node(i % 3).state().lwwMap("m", Codec.BYTES).put("k" + i, value);
             cluster.runFor(Duration.ofNanos(2_000L * valueBytes));
         }
         cluster.runFor(Duration.ofSeconds(30));
@@ -68,7 +69,7 @@ class JoinLoadTest {
         ready.forEach(cluster::await);
     }
 
-    private static LwwMap fresh(Grapevine node) {
-        return node.state().lwwMap("fresh");
+    private static LwwMap<byte[]> fresh(Grapevine node) {
+        return node.state().lwwMap("fresh", Codec.BYTES);
     }
 }

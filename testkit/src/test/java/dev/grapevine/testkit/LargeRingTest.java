@@ -50,7 +50,7 @@ class LargeRingTest {
     private boolean isStable() {
         return cluster.nodes().stream()
                 .map(rings::on)
-                .allMatch(ring -> ring.isStable() && ring.size() == cluster.size());
+                .allMatch(ring -> ring.isStable() && ring.size().orElse(0) == cluster.size());
     }
 
     private long ringBytes(int member) {

@@ -5,6 +5,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.WriteResult;
@@ -135,7 +136,7 @@ class LargeValueFlowTest {
         return value;
     }
 
-    private static LwwMap map(Grapevine node) {
-        return node.state().lwwMap("m");
+    private static LwwMap<byte[]> map(Grapevine node) {
+        return node.state().lwwMap("m", Codec.BYTES);
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Latency;
@@ -156,7 +157,7 @@ class LeaseTest {
         int crashed = cluster.random().nextInt(5);
         List<String> revoked = new ArrayList<>();
         for (Grapevine node : cluster.nodes())
-            node.ring(OwnershipMonitor.RING).onRevoked(keys -> revoked.add(node.name()));
+            monitor.ring(cluster.nodes().indexOf(node)).onRevoked(keys -> revoked.add(node.name()));
         String key = OwnershipMonitor.KEYS.stream()
                 .filter(k -> !monitor.ring(crashed).owns(k))
                 .findFirst()
@@ -301,10 +302,10 @@ class LeaseTest {
     @GrapevineTest(nodes = 5, seeds = 2)
     void aSlowListenerDelaysOnlyTheKeysOfItsOwnMemberAndRing(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
-        cluster.deploy(node -> node.ring("batch").quorum(5));
+        cluster.deploy(node -> node.ring("batch", RingOptions.exclusive(5)));
         monitor.runFor(ofSeconds(5));
         int slow = (monitor.leader() + 1) % 5;
-        Ring slowRing = cluster.node(slow).ring("batch");
+        Ring slowRing = cluster.node(slow).ring("batch", RingOptions.exclusive(5));
         List<String> others = IntStream.range(0, 300)
                 .mapToObj(i -> "job-" + i)
                 .filter(key -> !slowRing.owns(key))
@@ -314,7 +315,8 @@ class LeaseTest {
         monitor.runFor(ofSeconds(2));
         assertThat(others)
                 .allMatch(key -> cluster.up().stream()
-                        .anyMatch(node -> node.ring("batch").owns(key)));
+                        .anyMatch(node ->
+                                node.ring("batch", RingOptions.exclusive(5)).owns(key)));
         assertThat(slowRing.isStable()).isFalse();
         cluster.crash(monitor.leader() == slow ? 5 : monitor.leader());
         monitor.awaitOwners(FAILOVER);

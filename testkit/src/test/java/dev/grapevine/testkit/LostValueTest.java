@@ -1,8 +1,8 @@
 package dev.grapevine.testkit;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LostValue;
 import dev.grapevine.LwwMap;
@@ -19,8 +19,8 @@ class LostValueTest {
 
     private final List<LostValue> reported = new ArrayList<>();
 
-    private static LwwMap config(Grapevine node) {
-        return node.state().lwwMap("config");
+    private static LwwMap<String> config(Grapevine node) {
+        return node.state().lwwMap("config", Codec.STRING);
     }
 
     private static void replicate(CompletableFuture<WriteResult> write) {
@@ -29,7 +29,7 @@ class LostValueTest {
 
     private static boolean allShow(SimulatedCluster cluster, String value) {
         return cluster.up().stream()
-                .allMatch(node -> config(node).getString("model").orElse("").equals(value));
+                .allMatch(node -> config(node).get("model").orElse("").equals(value));
     }
 
     private WriteResult startToReplace(SimulatedCluster cluster, String previous) {
@@ -55,7 +55,7 @@ class LostValueTest {
         cluster.crash(3);
         awaitReport(cluster);
         assertThat(allShow(cluster, "old")).isTrue();
-        replicate(cluster.node(0).state().lwwMap("other").put("k", "v"));
+        replicate(cluster.node(0).state().lwwMap("other", Codec.STRING).put("k", "v"));
         cluster.add().initialSync(SECONDS).join();
         assertThat(allShow(cluster, "old")).isTrue();
         replicate(config(cluster.node(1)).put("model", "new"));
@@ -107,15 +107,15 @@ class LostValueTest {
     @GrapevineTest(nodes = 4, seeds = 2)
     void itBecomesASiblingOfAWriteThatDidNotSeeIt(SimulatedCluster cluster) {
         SlowState.limit(cluster);
-        var map = cluster.node(0).state().multiValueMap("m");
+        var map = cluster.node(0).state().multiValueMap("m", Codec.STRING);
         replicate(map.put("k", "old"));
-        cluster.node(3).state().multiValueMap("m").put("k", LARGE).join();
+        cluster.node(3).state().multiValueMap("m", Codec.STRING).put("k", LARGE).join();
         cluster.runFor(Duration.ofMillis(300));
         Fault split = cluster.partition(3);
         cluster.runFor(SECONDS);
-        replicate(map.put("k", "new".getBytes(UTF_8), map.get("k")));
-        var other = cluster.node(1).state().multiValueMap("m");
-        assertThat(other.get("k").asStrings()).containsExactly("new");
+        replicate(map.put("k", "new", map.get("k")));
+        var other = cluster.node(1).state().multiValueMap("m", Codec.STRING);
+        assertThat(other.get("k").values()).containsExactly("new");
         split.heal();
         cluster.eventually(
                 "both count",

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.membership.Profile;
@@ -124,13 +125,16 @@ class NetworksTest {
             cluster.settings(i -> node(i).transport(TransportMode.TCP));
             cluster.awaitJoined();
             cluster.runFor(Duration.ofSeconds(20));
-            cluster.node(0).state().lwwMap("m").put("k", new byte[300_000]);
+            cluster.node(0).state().lwwMap("m", Codec.BYTES).put("k", new byte[300_000]);
             // The writer alone would need 8 s within its bandwidth limit.
             cluster.eventually(
                     "all have it",
                     Duration.ofSeconds(4),
                     () -> cluster.nodes().stream()
-                            .allMatch(node -> node.state().lwwMap("m").get("k").isPresent()));
+                            .allMatch(node -> node.state()
+                                    .lwwMap("m", Codec.BYTES)
+                                    .get("k")
+                                    .isPresent()));
         }
     }
 
@@ -140,9 +144,9 @@ class NetworksTest {
             cluster.dropUdp();
             cluster.settings(i -> node(i).partialView());
             int[] received = {0};
-            cluster.deploy(node -> node.topic("t").subscribe(message -> received[0]++));
+            cluster.deploy(node -> node.topic("t", Codec.BYTES).onMessage(message -> received[0]++));
             cluster.runFor(Duration.ofSeconds(10));
-            cluster.node(5).topic("t").publish("m");
+            cluster.node(5).topic("t", Codec.STRING).publish("m");
             cluster.eventually("all have it", Duration.ofSeconds(10), () -> received[0] == cluster.size());
         }
     }
@@ -157,10 +161,14 @@ class NetworksTest {
                     "nobody is declared failed",
                     Duration.ofMinutes(2),
                     () -> cluster.nodes().stream().allMatch(node -> node.liveMembers() == 10));
-            cluster.node(1).rpc().onRequest("echo", request -> request.respond("here"));
+            cluster.node(1)
+                    .rpc()
+                    .method("echo", Codec.BYTES, Codec.STRING)
+                    .onRequest(request -> request.respond("here"));
             cluster.node(9)
                     .rpc()
-                    .request(cluster.node(1).name(), "echo", new byte[20_000])
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .request(cluster.node(1).name(), new byte[20_000])
                     .join();
         }
     }
@@ -191,7 +199,7 @@ class NetworksTest {
             cluster.awaitJoined();
             Grapevine node = cluster.node(0);
             Fault tunnel = cluster.limitMtu(1_252);
-            node.topic("large").publish(new byte[2_000]);
+            node.topic("large", Codec.BYTES).publish(new byte[2_000]);
             cluster.eventually(
                     "it is reported",
                     Duration.ofSeconds(10),

@@ -4,6 +4,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
@@ -33,7 +34,7 @@ class NodeHealthTest {
 
     @GrapevineTest(nodes = 5, seeds = 3)
     void anIdleClusterIsCurrentAtNoCost(SimulatedCluster cluster) {
-        cluster.node(0).state().lwwMap("m").put("k", new byte[50_000]);
+        cluster.node(0).state().lwwMap("m", Codec.BYTES).put("k", new byte[50_000]);
         cluster.runFor(ofSeconds(10));
         List<Long> before = bytesSent(cluster);
         cluster.always(
@@ -48,7 +49,9 @@ class NodeHealthTest {
         cluster.loss(0.02);
         for (int step = 0; step < 600; step++) {
             for (Grapevine node : cluster.nodes())
-                node.state().lwwMap("m").put("k" + cluster.random().nextInt(50), new byte[step % 50 == 0 ? 5_000 : 20]);
+                node.state()
+                        .lwwMap("m", Codec.BYTES)
+                        .put("k" + cluster.random().nextInt(50), new byte[step % 50 == 0 ? 5_000 : 20]);
             cluster.runFor(ofMillis(50));
             assertThat(cluster.nodes())
                     .allSatisfy(node -> assertThat(node.health().isCurrent()).isTrue());
@@ -59,8 +62,8 @@ class NodeHealthTest {
     void restartsAndCrashesOfOthersAreNoLag(SimulatedCluster cluster) {
         for (int round = 0; round < 12; round++) {
             for (Grapevine node : cluster.up()) {
-                node.state().nodeState().put("round", "r" + round);
-                node.state().lwwMap("m").put("k", "r" + round);
+                node.state().nodeState(Codec.STRING).put("round", "r" + round);
+                node.state().lwwMap("m", Codec.STRING).put("k", "r" + round);
             }
             int victim = 1 + round % 4;
             cluster.runFor(ofMillis(round));
@@ -111,10 +114,10 @@ class NodeHealthTest {
         cluster.awaitJoined();
         byte[] value = new byte[100_000];
         cluster.random().nextBytes(value);
-        cluster.node(0).state().lwwMap("m").put("k", value);
+        cluster.node(0).state().lwwMap("m", Codec.BYTES).put("k", value);
         cluster.runFor(ofSeconds(20));
         for (Grapevine node : cluster.nodes().subList(1, 3)) {
-            assertThat(node.state().lwwMap("m").get("k")).isEmpty();
+            assertThat(node.state().lwwMap("m", Codec.BYTES).get("k")).isEmpty();
             assertThat(node.health().reasons())
                     .extracting(NodeHealth.Reason::kind)
                     .containsExactly(Kind.STATE_LAGGING);
@@ -122,7 +125,7 @@ class NodeHealthTest {
         }
         assertThat(cluster.node(0).health().reasons()).isEmpty();
         cluster.eventually("healthy", ofSeconds(400), () -> allHealthy(cluster));
-        assertThat(cluster.node(1).state().lwwMap("m").get("k")).isPresent();
+        assertThat(cluster.node(1).state().lwwMap("m", Codec.BYTES).get("k")).isPresent();
     }
 
     @ParameterizedTest
@@ -130,7 +133,7 @@ class NodeHealthTest {
     void aFaultOfAPathIsNamedUntilItEnds(Kind kind) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.awaitJoined();
-            cluster.node(2).rpc().onRequest("echo", request -> request.respond("ok"));
+            cluster.node(2).rpc().method("echo", Codec.BYTES, Codec.STRING).onRequest(request -> request.respond("ok"));
             assertReported(
                     cluster,
                     kind,
@@ -148,8 +151,8 @@ class NodeHealthTest {
         String peer = cluster.node(2).name();
         for (int second = 0; second < 60 && !node.health().has(kind); second++) {
             // Paths are tested when they are used: by a large message, and by a large packet.
-            node.rpc().request(peer, "echo", new byte[50_000]);
-            node.topic("t").publish(new byte[1_000]);
+            node.rpc().method("echo", Codec.BYTES, Codec.BYTES).request(peer, new byte[50_000]);
+            node.topic("t", Codec.BYTES).publish(new byte[1_000]);
             cluster.runFor(ofSeconds(1));
         }
         NodeHealth health = node.health();

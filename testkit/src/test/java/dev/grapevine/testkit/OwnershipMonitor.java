@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import java.time.Duration;
@@ -15,11 +16,11 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
- * Opens a ring with a quorum on every process, and checks after each of their inputs that no key has two owners and
+ * Opens an exclusive ring on every process, and checks after each of their inputs that no key has two owners and
  * that its fencing token grows with every change of owner.
  */
 final class OwnershipMonitor {
-    static final String RING = "leader";
+    private static final String RING = "leader";
     static final List<String> KEYS =
             IntStream.range(0, 12).mapToObj(i -> "key-" + i).toList();
 
@@ -29,15 +30,17 @@ final class OwnershipMonitor {
     private final Map<Integer, Ring> rings = new HashMap<>(); // by host; the latest process
     private final Map<String, Tenure> tenures = new HashMap<>();
     private final List<String> violations = new ArrayList<>();
+    private RingOptions options;
 
-    OwnershipMonitor(SimulatedCluster cluster, int quorum) {
+    OwnershipMonitor(SimulatedCluster cluster, int expectedMembers) {
         this.cluster = cluster;
+        expectMembers(expectedMembers);
         cluster.deploy(node -> {
-            Ring ring = node.ring(RING).quorum(quorum);
+            Ring ring = node.ring(RING, options);
             rings.put(cluster.nodes().indexOf(node), ring);
             return ring;
         });
-        cluster.simulation().observe(new Observer() {
+        cluster.simulation().onEvent(new Observer() {
             @Override
             public void handled(long atNanos, Host host) {
                 // Only an input can give a process a key.
@@ -47,12 +50,17 @@ final class OwnershipMonitor {
         });
     }
 
-    /** Opens the ring with a quorum of all nodes, and waits until every key has an owner. */
+    /** Opens the ring with the size of the cluster, and waits until every key has an owner. */
     static OwnershipMonitor started(SimulatedCluster cluster) {
         OwnershipMonitor monitor = new OwnershipMonitor(cluster, cluster.size());
         monitor.awaitOwners(Duration.ofSeconds(10));
         monitor.runFor(Duration.ofSeconds(2).plusMillis(cluster.random().nextInt(1000)));
         return monitor;
+    }
+
+    /** Sets the expected size for the processes that start from now on. */
+    void expectMembers(int count) {
+        options = RingOptions.exclusive(count);
     }
 
     private void check(Ring ring, String key) {

@@ -24,7 +24,8 @@ class PhiAccrualTest {
             cluster.runFor(Duration.ofMillis(15_300));
             cluster.pause(3);
             cluster.runFor(Duration.ofMillis(2_900));
-            for (Grapevine node : cluster.nodes()) highest = Math.max(highest, node.phi("node-3"));
+            for (Grapevine node : cluster.nodes())
+                highest = Math.max(highest, node.phi("node-3").orElse(0));
             cluster.runFor(Duration.ofMillis(100));
             cluster.resume(3);
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,14 +20,14 @@ class ReadinessTest {
     private static void fill(SimulatedCluster cluster) {
         SlowState.limit(cluster);
         for (int i = 0; i < KEYS; i++) {
-            cluster.node(i % cluster.size()).state().lwwMap("m").put("k" + i, new byte[500]);
+            cluster.node(i % cluster.size()).state().lwwMap("m", Codec.BYTES).put("k" + i, new byte[500]);
             if (i % 100 == 99) cluster.runFor(Duration.ofMillis(200));
         }
         cluster.runFor(Duration.ofSeconds(5));
     }
 
     private static int keys(Grapevine node) {
-        return node.state().lwwMap("m").keys().size();
+        return node.state().lwwMap("m", Codec.BYTES).keys().size();
     }
 
     private static CompletableFuture<Integer> keysWhenReady(Grapevine node) {
@@ -71,7 +72,7 @@ class ReadinessTest {
         SlowState.limit(cluster);
         cluster.node(0)
                 .state()
-                .lwwMap("m")
+                .lwwMap("m", Codec.BYTES)
                 .put("k", new byte[3_000_000])
                 .join()
                 .replicatedToAll()
@@ -91,7 +92,7 @@ class ReadinessTest {
     void twoNewcomersThatFindOnlyEachOtherWaitForTheirOtherSeeds(SimulatedCluster cluster) {
         cluster.node(0)
                 .state()
-                .lwwMap("m")
+                .lwwMap("m", Codec.STRING)
                 .put("k", "v")
                 .join()
                 .replicatedToAll()
@@ -111,7 +112,7 @@ class ReadinessTest {
         cluster.start(0).initialSync().join();
         assertThat(cluster.now().minus(start)).isBetween(Duration.ofSeconds(20), Duration.ofSeconds(21));
 
-        cluster.node(0).state().lwwMap("m").put("k", "v").join();
+        cluster.node(0).state().lwwMap("m", Codec.STRING).put("k", "v").join();
         start = cluster.now();
         assertThat(keysWhenReady(cluster.start(1)).join()).isEqualTo(1);
         assertThat(cluster.now().minus(start)).isLessThan(Duration.ofSeconds(3));
@@ -162,7 +163,11 @@ class ReadinessTest {
     @GrapevineTest(nodes = 1, seeds = 2)
     void aNewcomerStopsWaitingForAMemberWhoseProcessHasEnded(SimulatedCluster cluster) {
         SlowState.limit(cluster);
-        cluster.node(0).state().lwwMap("m").put("k", new byte[5_000_000]).join();
+        cluster.node(0)
+                .state()
+                .lwwMap("m", Codec.BYTES)
+                .put("k", new byte[5_000_000])
+                .join();
         CompletableFuture<Integer> ready = keysWhenReady(cluster.add());
         cluster.runFor(Duration.ofMillis(500));
         cluster.crash(0);

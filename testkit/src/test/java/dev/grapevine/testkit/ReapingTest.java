@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -20,7 +21,7 @@ class ReapingTest {
         cluster.awaitJoined();
         cluster.node(2)
                 .state()
-                .nodeState()
+                .nodeState(Codec.STRING)
                 .put("role", "db")
                 .join()
                 .replicatedToAll()
@@ -33,13 +34,14 @@ class ReapingTest {
         for (Grapevine node : cluster.up()) {
             assertThat(node.member("node-2"))
                     .hasValueSatisfying(member -> assertThat(member.isLive()).isFalse());
-            assertThat(node.state().nodeState().getString("node-2", "role")).contains("db");
+            assertThat(node.state().nodeState(Codec.STRING).get("node-2", "role"))
+                    .contains("db");
         }
 
         cluster.runFor(Duration.ofMinutes(2));
         for (Grapevine node : cluster.up()) {
             assertThat(node.member("node-2").map(Member::status)).contains(Status.LEFT);
-            assertThat(node.state().nodeState().of("node-2")).isEmpty();
+            assertThat(node.state().nodeState(Codec.STRING).asMap("node-2")).isEmpty();
         }
 
         cluster.eventually("the entry is dropped", Duration.ofDays(2), () -> changes.contains(Kind.REAPED));

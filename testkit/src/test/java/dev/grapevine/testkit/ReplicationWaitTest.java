@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
@@ -12,7 +13,11 @@ import java.util.concurrent.CompletableFuture;
 /** Every wait ends, with a result or with the names of the members that it lacked. */
 class ReplicationWaitTest {
     private static WriteResult write(SimulatedCluster cluster) {
-        return cluster.node(0).state().lwwMap("config").put("mode", "blue").join();
+        return cluster.node(0)
+                .state()
+                .lwwMap("config", Codec.STRING)
+                .put("mode", "blue")
+                .join();
     }
 
     private static void assertTimesOut(CompletableFuture<?> wait, String... missing) {
@@ -67,7 +72,7 @@ class ReplicationWaitTest {
         SlowState.limit(cluster);
         cluster.node(0)
                 .state()
-                .lwwMap("m")
+                .lwwMap("m", Codec.BYTES)
                 .put("large", new byte[15_000_000])
                 .join()
                 .replicatedToAll(Duration.ofMinutes(2))
@@ -87,7 +92,7 @@ class ReplicationWaitTest {
         }
         cluster.node(4)
                 .state()
-                .lwwMap("m")
+                .lwwMap("m", Codec.STRING)
                 .put("k", "v")
                 .join()
                 .replicatedToAll()
@@ -99,14 +104,14 @@ class ReplicationWaitTest {
         SlowState.limit(cluster);
         cluster.node(0)
                 .state()
-                .lwwMap("m")
+                .lwwMap("m", Codec.BYTES)
                 .put("k", new byte[5_000_000])
                 .join()
                 .replicatedToAll()
                 .join();
         Grapevine newcomer = cluster.add();
         cluster.runFor(Duration.ofSeconds(1));
-        assertThat(newcomer.state().lwwMap("m").keys()).isEmpty();
+        assertThat(newcomer.state().lwwMap("m", Codec.BYTES).keys()).isEmpty();
         assertThat(cluster.node(0).state().status().convergence().upToDate()).isLessThan(3);
         cluster.eventually(
                 "all have it",

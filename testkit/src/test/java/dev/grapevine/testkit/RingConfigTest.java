@@ -5,24 +5,68 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.ring.RingEvent;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 
-/** Tag filters, weights and quorums that are set late, differ between members, or do not fit the cluster. */
+/** Tag filters, weights and options that conflict, differ between members, or do not fit the cluster. */
 class RingConfigTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(15); // a new process waits out a lease
 
     @GrapevineTest(nodes = 1, seeds = 1)
-    void settingsTakeEffectImmediately(SimulatedCluster cluster) {
-        Ring one = cluster.node(0).ring("one");
-        Ring other = cluster.node(0).ring("other");
-        cluster.eventually("it owns all", TIMEOUT, () -> one.owns("a") && other.owns("a"));
-        assertThat(one.tag("role", "worker").owns("a")).isFalse();
-        assertThat(other.quorum(3).owns("a")).isFalse();
+    void aRingIsNeverOpenWithoutItsOptions(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        Ring plain = node.ring("plain");
+        cluster.eventually("a lone node owns all", TIMEOUT, () -> plain.owns("a"));
+        List<RingEvent.Changed> states = new ArrayList<>();
+        node.onEvent(event -> {
+            if (event instanceof RingEvent.Changed state && !state.ring().equals("plain")) states.add(state);
+        });
+
+        node.ring("exclusive", RingOptions.exclusive(3));
+        node.ring("tagged", RingOptions.DEFAULT.withTag("role", "worker"));
+        cluster.runFor(TIMEOUT);
+
+        assertThat(states).extracting(RingEvent.Changed::ring).contains("exclusive", "tagged");
+        assertThat(states).allMatch(state -> state.owned().slots().isEmpty());
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aRingOpensAgainOnlyWithEqualOptions(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        Ring ring = node.ring("r", RingOptions.exclusive(1).withTag("role", "worker"));
+
+        assertThat(node.ring("r", RingOptions.exclusive(1).withTag("role", "worker")))
+                .isSameAs(ring);
+        assertThatThrownBy(() -> node.ring("r"))
+                .hasMessage("cannot open ring r with RingOptions.DEFAULT: it is open with"
+                        + " RingOptions.exclusive(1).withTag(\"role\", \"worker\")");
+        for (RingOptions other :
+                List.of(RingOptions.exclusive(1), RingOptions.exclusive(2).withTag("role", "worker")))
+            assertThatThrownBy(() -> node.ring("r", other))
+                    .hasMessageContainingAll(other + ":", ring.options().toString());
+
+        assertThat(ring.size()).isEmpty();
+        node.setTags(Map.of("role", "worker"));
+        cluster.eventually("it is unharmed", TIMEOUT.multipliedBy(2), () -> ring.owns("a"));
+        assertThat(ring.size()).hasValue(1);
+    }
+
+    @Test
+    void optionsAreValidated() {
+        assertThat(RingOptions.exclusive(16_383).expectedMembers()).hasValue(16_383);
+        assertThat(RingOptions.DEFAULT.expectedMembers()).isEmpty();
+        for (int expectedMembers : new int[] {0, 16_384})
+            assertThatThrownBy(() -> RingOptions.exclusive(expectedMembers)).hasMessageContaining("expectedMembers");
+        assertThatThrownBy(() -> RingOptions.DEFAULT.withTag("", "worker")).hasMessage("tag key must not be empty");
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
@@ -40,8 +84,8 @@ class RingConfigTest {
 
     @GrapevineTest(nodes = 3, seeds = 1)
     void aMismatchBetweenMembersIsReported(SimulatedCluster cluster) {
-        Ring first = cluster.node(0).ring("r").quorum(3);
-        Ring second = cluster.node(1).ring("r").quorum(5);
+        Ring first = cluster.node(0).ring("r", RingOptions.exclusive(3));
+        Ring second = cluster.node(1).ring("r", RingOptions.exclusive(5));
         Ring third = cluster.node(2).ring("r");
         cluster.always(
                 "nobody owns a key",
@@ -49,18 +93,24 @@ class RingConfigTest {
                 () -> !first.owns("a") && !second.owns("a") && !third.owns("a"));
         assertThat(first.configWarning())
                 .contains(
-                        "ring r has quorum(3) here, but quorum(5) at node-1: the highest applies, and members without a quorum own nothing");
-        second.quorum(3);
-        third.quorum(3);
-        cluster.eventually("it starts", TIMEOUT, first::isStable);
+                        "ring r is exclusive(3) here, but exclusive(5) at node-1: the highest applies, and members where it is not exclusive own nothing");
+        for (int i = 1; i < 3; i++) {
+            cluster.restart(i);
+            cluster.node(i).ring("r", RingOptions.exclusive(3));
+        }
+        cluster.eventually("it starts", RESTART_TIMEOUT, first::isStable);
         assertThat(first.configWarning()).isEmpty();
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
-    void theQuorumCanBeRaisedWhileTheRingRuns(SimulatedCluster cluster) {
+    void aRollingRestartRaisesTheExpectedSize(SimulatedCluster cluster) {
         OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
         monitor.awaitOwners(TIMEOUT);
-        for (int i = 0; i < 5; i++) monitor.ring(i).quorum(5);
+        monitor.expectMembers(5);
+        for (int i = 0; i < 5; i++) {
+            cluster.restart(i);
+            monitor.runFor(RESTART_TIMEOUT);
+        }
         monitor.runFor(TIMEOUT);
         cluster.crash(0);
         cluster.crash(1);
@@ -71,7 +121,7 @@ class RingConfigTest {
     void aMemberWithoutTheTagOnlyLooksUpOwners(SimulatedCluster cluster) {
         for (int i = 0; i < 3; i++) cluster.node(i).setTags(Map.of("role", "worker"));
         Deployment<Ring> rings =
-                cluster.deploy(node -> node.ring("r").tag("role", "worker").quorum(3));
+                cluster.deploy(node -> node.ring("r", RingOptions.exclusive(3).withTag("role", "worker")));
         cluster.eventually("it starts", TIMEOUT, rings.on(cluster.node(0))::isStable);
         assertThat(rings.on(cluster.node(3)).owners("a", 4))
                 .hasSize(3)

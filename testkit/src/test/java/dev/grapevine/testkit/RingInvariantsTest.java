@@ -23,7 +23,7 @@ class RingInvariantsTest {
         OwnershipMonitor monitor = new OwnershipMonitor(cluster, random.nextInt(3, 6));
         monitor.awaitOwners(ofSeconds(10));
         for (int step = 0; step < 25; step++) {
-            injectFault(cluster, random.nextInt(cluster.size()));
+            injectFault(cluster, monitor, random.nextInt(cluster.size()));
             monitor.runFor(ofMillis(random.nextInt(random.nextBoolean() ? 300 : 6_000)));
         }
         simulation.network().heal();
@@ -36,7 +36,7 @@ class RingInvariantsTest {
         monitor.awaitOwners(ofSeconds(120)); // a recovery waits for members that flap damping has quarantined
     }
 
-    private static void injectFault(SimulatedCluster cluster, int node) {
+    private static void injectFault(SimulatedCluster cluster, OwnershipMonitor monitor, int node) {
         RandomGenerator random = cluster.random();
         Simulation simulation = cluster.simulation();
         Host host = simulation.hosts().get(node);
@@ -70,8 +70,7 @@ class RingInvariantsTest {
                 cluster.start(node);
             }
             default -> {
-                if (runs)
-                    cluster.node(node).ring(OwnershipMonitor.RING).onRevoked(lost -> cluster.runFor(ofSeconds(1)));
+                if (runs) monitor.ring(node).onRevoked(lost -> cluster.runFor(ofSeconds(1)));
             }
         }
     }

@@ -3,6 +3,7 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import java.time.Duration;
 import java.util.LongSummaryStatistics;
 import java.util.stream.IntStream;
@@ -16,11 +17,12 @@ class RingLoadTest {
     /** Bytes sent per second and member, including headers and the membership protocol. */
     private record Load(LongSummaryStatistics idle, LongSummaryStatistics withRestarts) {}
 
-    private static Load measure(int members, int quorum) {
+    private static Load measure(int members, int expectedMembers) {
         try (SimulatedCluster cluster = SimulatedCluster.of(members, 1)) {
             cluster.awaitJoined();
-            Deployment<Ring> rings = cluster.deploy(
-                    node -> quorum == 0 ? node.ring("jobs") : node.ring("jobs").quorum(quorum));
+            Deployment<Ring> rings = cluster.deploy(node -> expectedMembers == 0
+                    ? node.ring("jobs")
+                    : node.ring("jobs", RingOptions.exclusive(expectedMembers)));
             cluster.runFor(Duration.ofSeconds(20));
             LongSummaryStatistics idle = traffic(cluster, 10, () -> cluster.runFor(Duration.ofSeconds(10)));
             return new Load(idle, traffic(cluster, 30, () -> {

@@ -3,8 +3,10 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.RpcException;
 import dev.grapevine.membership.Status;
 import dev.grapevine.sim.Host;
@@ -25,29 +27,31 @@ class RingTest {
     private static final List<String> KEYS =
             IntStream.range(0, 200).mapToObj(i -> "key-" + i).toList();
 
-    private static Ring ring(Grapevine node) {
-        return node.ring("jobs");
+    private RingOptions options = RingOptions.DEFAULT;
+
+    private Ring ring(Grapevine node) {
+        return node.ring("jobs", options);
     }
 
-    private static List<String> ownersOf(SimulatedCluster cluster, String key) {
+    private List<String> ownersOf(SimulatedCluster cluster, String key) {
         return cluster.up().stream()
                 .filter(node -> ring(node).owns(key))
                 .map(Grapevine::name)
                 .toList();
     }
 
-    private static boolean allOwned(SimulatedCluster cluster) {
+    private boolean allOwned(SimulatedCluster cluster) {
         return KEYS.stream()
                 .allMatch(key -> ownersOf(cluster, key)
                         .equals(List.of(ring(cluster.up().getFirst()).owner(key).orElse("nobody"))));
     }
 
-    private static void awaitOwned(SimulatedCluster cluster) {
+    private void awaitOwned(SimulatedCluster cluster) {
         cluster.eventually("each key has the owner that all name", TIMEOUT, () -> allOwned(cluster));
     }
 
-    private static void openAll(SimulatedCluster cluster) {
-        cluster.deploy(RingTest::ring);
+    private void openAll(SimulatedCluster cluster) {
+        cluster.deploy(this::ring);
         cluster.eventually(
                 "all have their keys",
                 TIMEOUT,
@@ -55,8 +59,9 @@ class RingTest {
         awaitOwned(cluster);
     }
 
-    private static void joinAll(SimulatedCluster cluster) {
-        cluster.deploy(node -> ring(node).quorum(5));
+    private void joinAll(SimulatedCluster cluster) {
+        options = RingOptions.exclusive(5);
+        cluster.deploy(this::ring);
         awaitOwned(cluster);
     }
 
@@ -82,12 +87,13 @@ class RingTest {
     void onlyMembersThatOpenedTheRingTakePart(SimulatedCluster cluster) {
         for (int i = 0; i < 2; i++) {
             ring(cluster.node(i));
-            cluster.node(i).rpc().onRequest("jobs", request -> {});
+            cluster.node(i).rpc().method("jobs", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
         }
         for (String key : KEYS)
             assertThat(cluster.node(4)
                             .rpc()
-                            .requestOwner("jobs", key, "")
+                            .method("jobs", Codec.STRING, Codec.STRING)
+                            .requestOwner(key, "")
                             .join()
                             .member())
                     .isEqualTo(ring(cluster.node(0)).owner(key).orElseThrow());
@@ -96,7 +102,8 @@ class RingTest {
 
     @GrapevineTest(nodes = 5, seeds = 2)
     void tagsChooseTheMembersAndTheirWeights(SimulatedCluster cluster) {
-        cluster.deploy(node -> ring(node).tag("role", "worker"));
+        options = RingOptions.DEFAULT.withTag("role", "worker");
+        cluster.deploy(this::ring);
         assertThat(ring(cluster.node(0)).owner("a")).isEmpty();
         cluster.node(1).setTags(Map.of("role", "worker", "weight", "3"));
         cluster.node(2).setTags(Map.of("role", "worker"));
@@ -150,13 +157,16 @@ class RingTest {
                                 && !List.of("node-0", "node-1")
                                         .contains(ownersOf(cluster, key).getFirst())));
         assertThat(ring(cluster.node(0)).owner("key-1")).isEmpty();
-        cluster.node(0).rpc().onRequest("jobs", request -> {});
-        cluster.node(1).rpc().onRequest("jobs", request -> {});
+        cluster.node(0).rpc().method("jobs", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
+        cluster.node(1).rpc().method("jobs", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
         cluster.eventually("it has noticed", TIMEOUT, () -> cluster.node(0).liveMembers() == 2);
         String reason =
                 "ring jobs is unavailable: no quorum: 3 members are needed and 2 can be reached; missing: node-2, node-3, node-4";
-        assertThatThrownBy(() ->
-                        cluster.node(0).rpc().requestOwner("jobs", "key-1", "").join())
+        assertThatThrownBy(() -> cluster.node(0)
+                        .rpc()
+                        .method("jobs", Codec.STRING, Codec.STRING)
+                        .requestOwner("key-1", "")
+                        .join())
                 .hasMessageContaining("key key-1 has no owner: " + reason);
         assertThat(ring(cluster.node(0)).unavailableReason()).contains(reason);
         split.heal();
@@ -190,19 +200,27 @@ class RingTest {
         cluster.deploy(node -> {
             ring(node);
             return node.rpc()
-                    .onRequest(
-                            "jobs",
-                            request -> request.respond(
-                                    node.name() + " for " + request.key() + request.asString() + request.sender()));
+                    .method("jobs", Codec.STRING, Codec.STRING)
+                    .onRequest(request -> request.respond(
+                            node.name() + " for " + request.key().orElseThrow() + request.value() + request.sender()));
         });
         awaitOwned(cluster);
         String owner = ring(cluster.node(0)).owner("a").orElseThrow();
-        assertThat(cluster.node(0).rpc().requestOwner("jobs", "a", "/x/").join().asString())
+        assertThat(cluster.node(0)
+                        .rpc()
+                        .method("jobs", Codec.STRING, Codec.STRING)
+                        .requestOwner("a", "/x/")
+                        .join()
+                        .value())
                 .isEqualTo(owner + " for a/x/node-0");
         int sender = owner.equals("node-0") ? 1 : 0;
         cluster.crash(Integer.parseInt(owner.substring(5)));
-        String next =
-                cluster.node(sender).rpc().requestOwner("jobs", "a", "").join().member();
+        String next = cluster.node(sender)
+                .rpc()
+                .method("jobs", Codec.STRING, Codec.STRING)
+                .requestOwner("a", "")
+                .join()
+                .member();
         assertThat(next).isNotEqualTo(owner);
         assertThat(ownersOf(cluster, "a")).containsExactly(next);
     }
@@ -210,15 +228,19 @@ class RingTest {
     @GrapevineTest(nodes = 5, seeds = 2)
     void aRequestThatMayHaveBeenHandledIsNotReportedAsRejected(SimulatedCluster cluster) {
         int[] handled = {0};
-        cluster.deploy(node -> node.rpc().onRequest("jobs", request -> {
-            if (handled[0]++ == 0) cluster.partition(0, 1); // before the response is sent
-        }));
+        cluster.deploy(node -> node.rpc()
+                .method("jobs", Codec.STRING, Codec.STRING)
+                .onRequest(request -> {
+                    if (handled[0]++ == 0) cluster.partition(0, 1); // before the response is sent
+                    request.respond("");
+                }));
         joinAll(cluster);
         String key =
                 KEYS.stream().filter(ring(cluster.node(4))::owns).findFirst().orElseThrow();
         assertThatThrownBy(() -> cluster.node(0)
                         .rpc()
-                        .requestOwner("jobs", key, "pay", Duration.ofMinutes(1))
+                        .method("jobs", Codec.STRING, Codec.STRING)
+                        .requestOwner(key, "pay", Duration.ofMinutes(1))
                         .join())
                 .cause()
                 .isInstanceOfSatisfying(
@@ -268,7 +290,7 @@ class RingTest {
         assertThat(KEYS).allMatch(key -> ring.fencingToken(key).isEmpty());
         assertThat(ring.configWarning())
                 .contains(
-                        "ring jobs has no quorum, so keys have a second owner if one of these failed members is only partitioned: node-2, node-3");
+                        "ring jobs is not exclusive, so keys have a second owner if one of these failed members is only partitioned: node-2, node-3");
         split.heal();
         awaitOwned(cluster);
     }
@@ -286,11 +308,12 @@ class RingTest {
         assertThat(cluster.nodes()).allMatch(node -> ring(node).isStable());
     }
 
-    @ParameterizedTest(name = "quorum {0}")
+    @ParameterizedTest(name = "{0} expected members")
     @ValueSource(ints = {0, 4})
-    void aSlowListenerDelaysNoKeyOfACrashedMember(int quorum) {
+    void aSlowListenerDelaysNoKeyOfACrashedMember(int expectedMembers) {
         try (SimulatedCluster cluster = SimulatedCluster.of(4, 1)) {
-            cluster.deploy(node -> quorum == 0 ? ring(node) : ring(node).quorum(quorum));
+            if (expectedMembers > 0) options = RingOptions.exclusive(expectedMembers);
+            cluster.deploy(this::ring);
             cluster.runFor(Duration.ofSeconds(6));
             Ring slow = ring(cluster.node(0));
             List<String> itsOwn = KEYS.stream().filter(slow::owns).toList();
@@ -319,8 +342,7 @@ class RingTest {
     /** On sockets, a tick that seems late is taken for a pause, which slows the failure detector down. */
     @GrapevineTest(nodes = 3, seeds = 1)
     void aRingSetsNoDeadlineInThePast(SimulatedCluster cluster) {
-        cluster.deploy(
-                node -> List.of(node.ring("available"), node.ring("exclusive").quorum(3)));
+        cluster.deploy(node -> List.of(node.ring("available"), node.ring("exclusive", RingOptions.exclusive(3))));
         cluster.runFor(Duration.ofSeconds(10));
         cluster.crash(2);
         Simulation simulation = cluster.simulation();
@@ -355,12 +377,13 @@ class RingTest {
     @GrapevineTest(nodes = 3, seeds = 2)
     void keysMoveWithinASecondWhileTheJoinerStillReceivesState(SimulatedCluster cluster) {
         openAll(cluster);
-        for (int i = 0; i < 3_000; i++) cluster.node(i % 3).state().lwwMap("m").put("k" + i, new byte[1_000]);
+        for (int i = 0; i < 3_000; i++)
+            cluster.node(i % 3).state().lwwMap("m", Codec.BYTES).put("k" + i, new byte[1_000]);
         cluster.runFor(Duration.ofSeconds(10));
         Grapevine joiner = cluster.add();
         cluster.eventually(
                 "it has its keys", Duration.ofSeconds(1), () -> ring(joiner).isStable() && allOwned(cluster));
-        assertThat(joiner.state().lwwMap("m").keys()).hasSizeLessThan(3_000);
+        assertThat(joiner.state().lwwMap("m", Codec.STRING).keys()).hasSizeLessThan(3_000);
     }
 
     @GrapevineTest(nodes = 9, seeds = 1)
@@ -377,25 +400,36 @@ class RingTest {
 
     @GrapevineTest(nodes = 2, seeds = 2)
     void aFailedRequestReportsWhy(SimulatedCluster cluster) {
-        cluster.deploy(node -> node.rpc().onRequest("bad", request -> {
-            throw new IllegalArgumentException("no such fruit");
-        }));
-        assertThatThrownBy(
-                        () -> cluster.node(0).rpc().request("node-1", "bad", "").join())
+        cluster.deploy(
+                node -> node.rpc().method("bad", Codec.STRING, Codec.STRING).onRequest(request -> {
+                    throw new IllegalArgumentException("no such fruit");
+                }));
+        assertThatThrownBy(() -> cluster.node(0)
+                        .rpc()
+                        .method("bad", Codec.STRING, Codec.STRING)
+                        .request("node-1", "")
+                        .join())
                 .cause()
                 .isInstanceOf(RpcException.class)
                 .hasMessage(
                         "node-1 failed to handle the request: bad: java.lang.IllegalArgumentException: no such fruit");
-        assertThatThrownBy(
-                        () -> cluster.node(0).rpc().request("node-7", "bad", "").join())
+        assertThatThrownBy(() -> cluster.node(0)
+                        .rpc()
+                        .method("bad", Codec.STRING, Codec.STRING)
+                        .request("node-7", "")
+                        .join())
                 .hasMessageContaining("unknown member: node-7");
         assertThatThrownBy(() -> cluster.node(0)
                         .rpc()
-                        .requestOwner("bad", "k".repeat(2_000), "")
+                        .method("bad", Codec.STRING, Codec.STRING)
+                        .requestOwner("k".repeat(2_000), "")
                         .join())
                 .hasMessageContaining("key must be at most 1024 bytes of UTF-8: 2000");
-        assertThatThrownBy(() ->
-                        cluster.node(0).rpc().request("node-1", "none", "").join())
+        assertThatThrownBy(() -> cluster.node(0)
+                        .rpc()
+                        .method("none", Codec.STRING, Codec.STRING)
+                        .request("node-1", "")
+                        .join())
                 .cause()
                 .hasMessage("node-1 has no such handler: none");
     }

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Response;
 import dev.grapevine.RpcException;
@@ -24,17 +25,32 @@ class RpcBulkheadTest {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(index == 2 ? 128 << 20 : 1 << 30));
             cluster.awaitJoined();
-            cluster.node(2).rpc().onRequest("slow", request -> cluster.runFor(Duration.ofMillis(100)));
-            cluster.node(2).rpc().onRequest("quick", request -> {});
-            List<CompletableFuture<Response>> flood = new ArrayList<>();
-            List<CompletableFuture<Response>> modest = new ArrayList<>();
+            cluster.node(2).rpc().method("slow", Codec.STRING, Codec.STRING).onRequest(request -> {
+                cluster.runFor(Duration.ofMillis(100));
+                request.respond("");
+            });
+            cluster.node(2).rpc().method("quick", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
+            List<CompletableFuture<Response<String>>> flood = new ArrayList<>();
+            List<CompletableFuture<Response<String>>> modest = new ArrayList<>();
 
             for (int round = 0; round < 50; round++) {
                 for (int i = 0; i < count; i++)
-                    flood.add(cluster.node(0).rpc().request("node-2", "slow", new byte[sizeBytes]));
-                modest.add(cluster.node(0).rpc().request("node-2", "quick", ""));
-                modest.add(cluster.node(1).rpc().request("node-2", "quick", ""));
-                modest.add(cluster.node(1).rpc().request("node-2", "slow", ""));
+                    flood.add(cluster.node(0)
+                            .rpc()
+                            .method("slow", Codec.BYTES, Codec.STRING)
+                            .request("node-2", new byte[sizeBytes]));
+                modest.add(cluster.node(0)
+                        .rpc()
+                        .method("quick", Codec.STRING, Codec.STRING)
+                        .request("node-2", ""));
+                modest.add(cluster.node(1)
+                        .rpc()
+                        .method("quick", Codec.STRING, Codec.STRING)
+                        .request("node-2", ""));
+                modest.add(cluster.node(1)
+                        .rpc()
+                        .method("slow", Codec.STRING, Codec.STRING)
+                        .request("node-2", ""));
                 cluster.runFor(Duration.ofMillis(100));
             }
             cluster.runFor(Duration.ofSeconds(1));
@@ -51,14 +67,21 @@ class RpcBulkheadTest {
     void stoppedMembersTakeOnlyTheirShareOfASmallHeap(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(128 << 20));
         cluster.awaitJoined();
-        cluster.node(1).rpc().onRequest("h", request -> {});
+        cluster.node(1).rpc().method("h", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
         for (int i = 2; i < 6; i++) cluster.pause(i);
         byte[] payload = new byte[100_000];
 
-        List<CompletableFuture<Response>> requests = IntStream.range(0, 1_000)
-                .mapToObj(i -> cluster.node(0).rpc().request("node-" + (2 + i % 4), "h", payload))
+        List<CompletableFuture<Response<String>>> requests = IntStream.range(0, 1_000)
+                .mapToObj(i -> cluster.node(0)
+                        .rpc()
+                        .method("h", Codec.BYTES, Codec.STRING)
+                        .request("node-" + (2 + i % 4), payload))
                 .toList();
-        cluster.node(0).rpc().request("node-1", "h", new byte[1 << 20]).join();
+        cluster.node(0)
+                .rpc()
+                .method("h", Codec.BYTES, Codec.BYTES)
+                .request("node-1", new byte[1 << 20])
+                .join();
 
         long queued = requests.stream().filter(request -> !request.isDone()).count();
         assertThat(queued * payload.length).isBetween(8L << 20, 16L << 20);
@@ -69,14 +92,18 @@ class RpcBulkheadTest {
     void theLargestPayloadPassesWithASmallHeap(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(128 << 20));
         cluster.awaitJoined();
-        cluster.node(1).rpc().onRequest("echo", request -> request.respond(request.bytes()));
+        cluster.node(1)
+                .rpc()
+                .method("echo", Codec.BYTES, Codec.BYTES)
+                .onRequest(request -> request.respond(request.value()));
 
         for (int i = 0; i < 2; i++)
             assertThat(cluster.node(0)
                             .rpc()
-                            .request("node-1", "echo", new byte[16 << 20])
+                            .method("echo", Codec.BYTES, Codec.BYTES)
+                            .request("node-1", new byte[16 << 20])
                             .join()
-                            .bytes()
+                            .value()
                             .length)
                     .isEqualTo(16 << 20);
     }
@@ -89,36 +116,35 @@ class RpcBulkheadTest {
             cluster.awaitJoined();
             for (Grapevine node : cluster.nodes())
                 node.rpc()
-                        .onRequest(
-                                "hop",
-                                request -> request.respond(
-                                        request.asString().isEmpty()
-                                                ? "end"
-                                                : follow(node, request.asString())
-                                                        .join()
-                                                        .asString()));
+                        .method("hop", Codec.STRING, Codec.STRING)
+                        .onRequest(request -> request.respond(
+                                request.value().isEmpty()
+                                        ? "end"
+                                        : follow(node, request.value()).join().value()));
 
             // Several chains at once, which also cross each other.
-            List<CompletableFuture<Response>> chains = new ArrayList<>();
+            List<CompletableFuture<Response<String>>> chains = new ArrayList<>();
             for (Grapevine node : cluster.nodes()) {
                 chains.add(follow(node, route));
                 chains.add(follow(node, route.substring(1)));
             }
 
-            assertThat(chains).allMatch(chain -> chain.join().asString().equals("end"));
+            assertThat(chains).allMatch(chain -> chain.join().value().equals("end"));
         }
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
     void aChainContinuesInDependentStages(SimulatedCluster cluster) {
         for (Grapevine node : cluster.nodes()) {
-            node.rpc().onRequest("first", request -> {});
-            node.rpc().onRequest("hop", request -> {
-                if (request.asString().isEmpty()) return;
+            node.rpc().method("first", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
+            node.rpc().method("hop", Codec.STRING, Codec.STRING).onRequest(request -> {
+                if (request.value().isEmpty()) return;
                 node.rpc()
-                        .request(request.sender(), "first", "")
-                        .thenCompose(response -> follow(node, request.asString()))
+                        .method("first", Codec.STRING, Codec.STRING)
+                        .request(request.sender(), "")
+                        .thenCompose(response -> follow(node, request.value()))
                         .join();
+                request.respond("");
             });
         }
 
@@ -128,31 +154,46 @@ class RpcBulkheadTest {
     @GrapevineTest(nodes = 3, seeds = 3)
     void forwardedRequestsKeepTheirOrder(SimulatedCluster cluster) {
         List<String> handled = new ArrayList<>();
-        cluster.node(1).rpc().onRequest("h", request -> cluster.node(1).rpc().request("node-2", "h", request.bytes()));
-        cluster.node(2).rpc().onRequest("h", request -> {
+        cluster.node(1).rpc().method("h", Codec.BYTES, Codec.BYTES).onRequest(request -> {
+            cluster.node(1).rpc().method("h", Codec.BYTES, Codec.BYTES).request("node-2", request.value());
+            request.respond(new byte[0]);
+        });
+        cluster.node(2).rpc().method("h", Codec.STRING, Codec.STRING).onRequest(request -> {
             cluster.runFor(Duration.ofMillis(cluster.random().nextInt(20)));
-            handled.add(request.asString());
+            handled.add(request.value());
+            request.respond("");
         });
         List<String> sent = IntStream.range(0, 50).mapToObj(String::valueOf).toList();
 
-        for (String payload : sent) cluster.node(0).rpc().request("node-1", "h", payload);
+        for (String payload : sent)
+            cluster.node(0).rpc().method("h", Codec.STRING, Codec.STRING).request("node-1", payload);
         cluster.runFor(Duration.ofSeconds(3));
 
         assertThat(handled).isEqualTo(sent);
     }
 
-    private static CompletableFuture<Response> follow(Grapevine from, String route) {
-        return from.rpc().request("node-" + route.charAt(0), "hop", route.substring(1));
+    private static CompletableFuture<Response<String>> follow(Grapevine from, String route) {
+        return from.rpc()
+                .method("hop", Codec.STRING, Codec.STRING)
+                .request("node-" + route.charAt(0), route.substring(1));
     }
 
     @GrapevineTest(nodes = 2, seeds = 3)
     void requestsThatOvertakeEachOtherWaitForNoRetransmission(SimulatedCluster cluster) {
         List<String> handled = new ArrayList<>();
-        cluster.node(1).rpc().onRequest("log", request -> handled.add(request.asString()));
-        cluster.node(0).rpc().request("node-1", "log", "first").join();
+        cluster.node(1).rpc().method("log", Codec.STRING, Codec.STRING).onRequest(request -> {
+            handled.add(request.value());
+            request.respond("");
+        });
+        cluster.node(0)
+                .rpc()
+                .method("log", Codec.STRING, Codec.STRING)
+                .request("node-1", "first")
+                .join();
         List<String> sent =
                 IntStream.range(0, 100).mapToObj(i -> "request " + i).toList();
-        for (String text : sent) cluster.node(0).rpc().request("node-1", "log", text);
+        for (String text : sent)
+            cluster.node(0).rpc().method("log", Codec.STRING, Codec.STRING).request("node-1", text);
         cluster.runFor(Duration.ofMillis(20)); // a retransmission takes 250 ms
         assertThat(handled.subList(1, handled.size())).isEqualTo(sent);
     }

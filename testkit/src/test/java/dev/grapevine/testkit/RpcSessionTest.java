@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,13 +16,19 @@ class RpcSessionTest {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, seed)) {
             int[] starts = {0};
             cluster.settings(index -> Grapevine.builder("pod-" + starts[0]++));
-            cluster.deploy(node -> node.rpc().onRequest("echo", request -> request.respond(request.bytes())));
+            cluster.deploy(node -> node.rpc()
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .onRequest(request -> request.respond(request.value())));
             cluster.awaitJoined();
-            cluster.node(0).rpc().request("pod-2", "echo", "first").join();
+            cluster.node(0)
+                    .rpc()
+                    .method("echo", Codec.STRING, Codec.STRING)
+                    .request("pod-2", "first")
+                    .join();
             cluster.runFor(Duration.ofSeconds(1));
 
             cluster.restart(2);
-            cluster.node(0).rpc().request("pod-2", "echo", "to the dead");
+            cluster.node(0).rpc().method("echo", Codec.STRING, Codec.STRING).request("pod-2", "to the dead");
 
             assertSettles(cluster);
         }
@@ -31,9 +38,15 @@ class RpcSessionTest {
     @ValueSource(longs = {1, 2, 3})
     void aSessionThatOnlyOneSideHasForgottenIsReplacedOnce(long seed) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, seed)) {
-            cluster.deploy(node -> node.rpc().onRequest("echo", request -> request.respond(request.bytes())));
+            cluster.deploy(node -> node.rpc()
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .onRequest(request -> request.respond(request.value())));
             cluster.awaitJoined();
-            cluster.node(0).rpc().request("node-2", "echo", "first").join();
+            cluster.node(0)
+                    .rpc()
+                    .method("echo", Codec.STRING, Codec.STRING)
+                    .request("node-2", "first")
+                    .join();
             cluster.pause(2);
             cluster.runFor(Duration.ofSeconds(30));
             cluster.node(0).forceLeave("node-2").join();
@@ -43,7 +56,7 @@ class RpcSessionTest {
                     () -> cluster.node(0).member("node-2").isEmpty());
 
             cluster.resume(2);
-            cluster.node(2).rpc().request("node-0", "echo", "in the old session");
+            cluster.node(2).rpc().method("echo", Codec.STRING, Codec.STRING).request("node-0", "in the old session");
 
             assertSettles(cluster);
         }
@@ -53,18 +66,25 @@ class RpcSessionTest {
     @ValueSource(longs = {1, 2, 3})
     void framesThatWereLostWithAConnectionAreSentAgain(long seed) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, seed)) {
-            cluster.deploy(node -> node.rpc().onRequest("echo", request -> request.respond(request.bytes())));
+            cluster.deploy(node -> node.rpc()
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .onRequest(request -> request.respond(request.value())));
             cluster.awaitJoined();
-            cluster.node(0).rpc().request("node-2", "echo", new byte[5000]).join(); // opens the connection
+            cluster.node(0)
+                    .rpc()
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .request("node-2", new byte[5000])
+                    .join(); // opens the connection
             cluster.powerOff(2);
             cluster.start(2);
             cluster.runFor(Duration.ofSeconds(1));
 
             byte[] echo = cluster.node(0)
                     .rpc()
-                    .request("node-2", "echo", new byte[5000])
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .request("node-2", new byte[5000])
                     .join()
-                    .bytes();
+                    .value();
 
             assertThat(echo).hasSize(5000);
         }
@@ -78,9 +98,10 @@ class RpcSessionTest {
         assertThat(cluster.node(0).metrics().get("udp_packets_out") - before).isLessThan(50);
         assertThat(cluster.node(0)
                         .rpc()
-                        .request(cluster.node(2).name(), "echo", "again")
+                        .method("echo", Codec.STRING, Codec.STRING)
+                        .request(cluster.node(2).name(), "again")
                         .join()
-                        .asString())
+                        .value())
                 .isEqualTo("again");
     }
 }

@@ -3,6 +3,7 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
@@ -135,7 +136,7 @@ class ServicesTest {
                     number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));
             cluster.awaitJoined();
             for (String name : List.of("web", "old")) cluster.node(1).services().register(Service.named(name));
-            cluster.node(1).state().nodeState().put("role", "db");
+            cluster.node(1).state().nodeState(Codec.STRING).put("role", "db");
             cluster.runFor(Duration.ofSeconds(1));
             cluster.node(1).state().flush().join();
             cluster.restart(1);
@@ -147,7 +148,8 @@ class ServicesTest {
             cluster.runFor(Duration.ofSeconds(20));
             for (Grapevine node : cluster.nodes()) {
                 assertThat(node.services().names()).containsExactly("web");
-                assertThat(node.state().nodeState().getString("shop-1", "role")).contains("db");
+                assertThat(node.state().nodeState(Codec.STRING).get("shop-1", "role"))
+                        .contains("db");
             }
         }
     }
@@ -155,7 +157,7 @@ class ServicesTest {
     @GrapevineTest(nodes = 5, seeds = 3)
     void allNodesKnowTheServicesAndTheirHealth(SimulatedCluster cluster) {
         List<String> changes = new ArrayList<>();
-        cluster.node(4).services().listen(changes::add);
+        cluster.node(4).services().onChange(changes::add);
         Service web = Service.named("web")
                 .port(8080)
                 .tags("v2", "a:b&c=d?")

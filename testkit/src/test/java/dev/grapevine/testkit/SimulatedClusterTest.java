@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.ReplicationResult;
 import dev.grapevine.Response;
@@ -44,10 +45,15 @@ class SimulatedClusterTest {
     @GrapevineTest(nodes = 6, seeds = 3)
     void aPublicationWaitsUntilAllMembersHaveTheMessage(SimulatedCluster cluster) {
         List<String> arrived = new ArrayList<>();
-        cluster.deploy(node -> node.topic("t").subscribe(message -> arrived.add(node.name() + message.asString())));
+        cluster.deploy(
+                node -> node.topic("t", Codec.STRING).onMessage(message -> arrived.add(node.name() + message.value())));
         cluster.loss(0.3);
-        Topic.Delivery delivery =
-                cluster.node(0).topic("t").publish("!").join().deliveredToAll().join();
+        Topic.Delivery delivery = cluster.node(0)
+                .topic("t", Codec.STRING)
+                .publish("!")
+                .join()
+                .deliveredToAll()
+                .join();
         assertThat(delivery).isEqualTo(new Topic.Delivery(6, 6));
         assertThat(arrived).hasSize(6);
     }
@@ -109,26 +115,32 @@ class SimulatedClusterTest {
         Grapevine a = cluster.node(0);
         Grapevine b = cluster.node(4);
         ReplicationResult result = a.state()
-                .lwwMap("config")
+                .lwwMap("config", Codec.STRING)
                 .put("mode", "blue")
                 .join()
                 .replicatedToAll()
                 .join();
         assertThat(result.count()).isEqualTo(5);
-        assertThat(b.state().lwwMap("config").getString("mode")).contains("blue");
+        assertThat(b.state().lwwMap("config", Codec.STRING).get("mode")).contains("blue");
         a.state().counter("hits").add(2).join().replicatedToAll().get(30, TimeUnit.SECONDS);
         assertThat(b.state().counter("hits").value()).isEqualTo(2);
-        b.state().nodeState().put("role", "db").join().replicatedToAll().join();
-        assertThat(a.state().nodeState().getString("node-4", "role")).contains("db");
+        b.state()
+                .nodeState(Codec.STRING)
+                .put("role", "db")
+                .join()
+                .replicatedToAll()
+                .join();
+        assertThat(a.state().nodeState(Codec.STRING).get("node-4", "role")).contains("db");
 
         List<String> messages = new ArrayList<>();
-        b.topic("events").subscribe(message -> messages.add(message.asString()));
-        a.topic("events").publish("hello").join();
+        b.topic("events", Codec.STRING).onMessage(message -> messages.add(message.value()));
+        a.topic("events", Codec.STRING).publish("hello").join();
         cluster.eventually("the message arrives", TIMEOUT, () -> messages.equals(List.of("hello")));
 
-        for (Grapevine node : cluster.nodes()) node.onQuery(request -> request.respond(node.name()));
-        assertThat(a.query("who").send().join().responses())
-                .extracting(Response::asString)
+        for (Grapevine node : cluster.nodes())
+            node.query("who", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(node.name()));
+        assertThat(a.query("who", Codec.STRING, Codec.STRING).send("").join().responses())
+                .extracting(Response::value)
                 .containsExactlyInAnyOrder("node-0", "node-1", "node-2", "node-3", "node-4");
 
         for (Grapevine node : cluster.nodes()) node.aggregate("load").contribute(node == a ? 6 : 1);
@@ -152,7 +164,7 @@ class SimulatedClusterTest {
     private static long hashOfARun(long seed) {
         try (SimulatedCluster cluster = SimulatedCluster.of(5, seed)) {
             cluster.deploy(node -> node.onRumor(rumor -> node.state()
-                    .lwwMap("echo")
+                    .lwwMap("echo", Codec.BYTES)
                     .put(node.name(), rumor.bytes())
                     .join()
                     .replicatedToQuorum()
@@ -201,17 +213,27 @@ class SimulatedClusterTest {
     void listenersMayWaitAndTheOthersGoOnMeanwhile(SimulatedCluster cluster) {
         Set<String> done = new HashSet<>();
         for (Grapevine node : cluster.nodes()) {
-            node.onQuery(request -> request.respond("here"));
+            node.query("who", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("here"));
             node.onRumor(rumor -> {
                 // Each listener waits for those of all other nodes.
-                node.state().lwwMap("ready").put(node.name(), "yes").join();
+                node.state()
+                        .lwwMap("ready", Codec.STRING)
+                        .put(node.name(), "yes")
+                        .join();
                 node.awaitMembers(
-                        members -> node.state().lwwMap("ready").keys().size() >= 4 || members.isEmpty(), TIMEOUT);
+                        members -> node.state()
+                                                .lwwMap("ready", Codec.STRING)
+                                                .keys()
+                                                .size()
+                                        >= 4
+                                || members.isEmpty(),
+                        TIMEOUT);
                 done.add(node.name());
             });
         }
         Grapevine asking = cluster.node(1);
-        asking.onMember(change -> asking.query("who").send().join());
+        asking.onMember(change ->
+                asking.query("who", Codec.STRING, Codec.STRING).send("").join());
         cluster.node(0).gossip("go");
         cluster.node(2).setTags(Map.of("changed", "yes"));
         cluster.after(
@@ -251,10 +273,16 @@ class SimulatedClusterTest {
         assertThatThrownBy(() -> new CompletableFutureOf(a).never().join())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("timed out after an hour of virtual time");
-        CompletableFuture<?> asked =
-                a.query("slow").timeout(Duration.ofMinutes(30)).send();
-        a.onQuery(request ->
-                a.state().lwwMap("m").put("k", "v").join().replicatedTo(3).join()); // still waiting when a crashes
+        CompletableFuture<?> asked = a.query("slow", Codec.STRING, Codec.STRING)
+                .timeout(Duration.ofMinutes(30))
+                .send("");
+        a.query("slow", Codec.STRING, Codec.STRING)
+                .onRequest(request -> a.state()
+                        .lwwMap("m", Codec.STRING)
+                        .put("k", "v")
+                        .join()
+                        .replicatedTo(3)
+                        .join()); // still waiting when a crashes
         cluster.after(Duration.ofMillis(100), () -> cluster.crash(0));
         assertThatThrownBy(asked::join)
                 .isInstanceOf(CompletionException.class)
@@ -274,7 +302,7 @@ class SimulatedClusterTest {
     @Test
     void foreignThreadsCannotReadReplicatedState() {
         try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
-            var map = cluster.node(0).state().lwwMap("x");
+            var map = cluster.node(0).state().lwwMap("x", Codec.STRING);
             assertThatThrownBy(() -> CompletableFuture.runAsync(() -> map.get("k"), task -> new Thread(task).start())
                             .join())
                     .hasMessageContaining("does not belong to the simulation");
@@ -344,16 +372,16 @@ class SimulatedClusterTest {
             cluster.awaitJoined();
             cluster.node(1)
                     .state()
-                    .lwwMap("config")
+                    .lwwMap("config", Codec.STRING)
                     .put("mode", "blue")
                     .join()
                     .replicatedToAll()
                     .join();
-            cluster.node(2).state().nodeState().put("role", "db").join();
+            cluster.node(2).state().nodeState(Codec.STRING).put("role", "db").join();
             for (Grapevine node : cluster.nodes()) node.state().flush().join();
             for (int i = 0; i < 3; i++) cluster.crash(i);
             for (int i = 0; i < 3; i++) cluster.start(i);
-            assertThat(cluster.node(0).state().lwwMap("config").getString("mode"))
+            assertThat(cluster.node(0).state().lwwMap("config", Codec.STRING).get("mode"))
                     .contains("blue");
             cluster.awaitJoined();
             cluster.eventually(
@@ -361,8 +389,8 @@ class SimulatedClusterTest {
                     TIMEOUT,
                     () -> cluster.node(0)
                             .state()
-                            .nodeState()
-                            .getString("shop-2", "role")
+                            .nodeState(Codec.STRING)
+                            .get("shop-2", "role")
                             .isPresent());
         }
     }

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.Service;
@@ -32,21 +33,26 @@ class SlowListenerTest {
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aMapListenerThatBlocksDuringAJoinDelaysNoSubscriberAndMissesNoKey(SimulatedCluster cluster) {
-        LwwMap map = cluster.node(0).state().lwwMap("m");
+        LwwMap<String> map = cluster.node(0).state().lwwMap("m", Codec.STRING);
         for (int i = 0; i < 20_000; i++) map.put("k" + i, "v").join();
         Map<String, String> cache = new HashMap<>();
         List<String> heard = new ArrayList<>();
         Runnable block = blockOnce(cluster);
         Grapevine joiner = cluster.add();
-        joiner.state().lwwMap("m").listen("", change -> {
+        joiner.state().lwwMap("m", Codec.STRING).onChange(change -> {
             block.run();
-            cache.put(change.key(), change.asString());
+            cache.put(change.key(), change.value());
         });
-        joiner.topic("t").subscribe(message -> heard.add(message.asString()));
+        joiner.topic("t", Codec.STRING).onMessage(message -> heard.add(message.value()));
         joiner.initialSync(BLOCKED).join();
 
         for (int i = 0; i < 10; i++)
-            cluster.node(0).topic("t").publish("m" + i).join().deliveredToAll().join();
+            cluster.node(0)
+                    .topic("t", Codec.STRING)
+                    .publish("m" + i)
+                    .join()
+                    .deliveredToAll()
+                    .join();
 
         assertThat(heard).hasSize(10);
         assertThat(cache).isEmpty();
@@ -64,17 +70,17 @@ class SlowListenerTest {
         Runnable blockMap = blockOnce(cluster);
         Runnable blockSet = blockOnce(cluster);
         Runnable blockCounter = blockOnce(cluster);
-        state.lwwMap("m").listen("", change -> {
+        state.lwwMap("m", Codec.STRING).onChange(change -> {
             blockMap.run();
             calls[0]++;
-            cache.compute(change.key(), (key, before) -> change.asString());
+            cache.compute(change.key(), (key, before) -> change.value());
         });
-        state.set("s").listen(change -> {
+        state.set("s", Codec.STRING).onChange(change -> {
             blockSet.run();
             if (change.present()) elements.add(change.element());
             else assertThat(elements.remove(change.element())).isTrue();
         });
-        state.counter("c").listen(value -> {
+        state.counter("c").onChange(value -> {
             blockCounter.run();
             counts.add(value);
         });
@@ -82,36 +88,47 @@ class SlowListenerTest {
         for (int i = 0; i < 4_000; i++) {
             String key = "k" + cluster.random().nextInt(50);
             boolean remove = cluster.random().nextInt(3) == 0;
-            (remove ? state.lwwMap("m").remove(key) : state.lwwMap("m").put(key, "v" + i)).join();
-            (remove ? state.set("s").remove(key) : state.set("s").add(key)).join();
+            (remove
+                            ? state.lwwMap("m", Codec.STRING).remove(key)
+                            : state.lwwMap("m", Codec.STRING).put(key, "v" + i))
+                    .join();
+            (remove
+                            ? state.set("s", Codec.STRING).remove(key)
+                            : state.set("s", Codec.STRING).add(key))
+                    .join();
             state.counter("c").add(1).join();
         }
         cluster.runFor(BLOCKED.multipliedBy(2));
 
-        assertThat(cache.keySet()).isEqualTo(state.lwwMap("m").keys());
-        cache.forEach(
-                (key, value) -> assertThat(state.lwwMap("m").getString(key)).contains(value));
+        assertThat(cache.keySet()).isEqualTo(state.lwwMap("m", Codec.STRING).keys());
+        cache.forEach((key, value) ->
+                assertThat(state.lwwMap("m", Codec.STRING).get(key)).contains(value));
         assertThat(calls[0]).isLessThanOrEqualTo(1 + 1_024 + 50);
-        assertThat(elements).containsExactlyInAnyOrderElementsOf(state.set("s").elements());
+        assertThat(elements)
+                .containsExactlyInAnyOrderElementsOf(
+                        state.set("s", Codec.STRING).elements());
         assertThat(counts).last().isEqualTo(4_000L);
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aSubscriberGetsEachMessageOrALossEvent(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(SMALL_HEAP));
-        Topic topic = cluster.node(0).topic("t");
+        Topic<String> topic = cluster.node(0).topic("t", Codec.STRING);
         List<Long> slow = new ArrayList<>();
         List<Long> quick = new ArrayList<>();
         List<Long> lost = new ArrayList<>();
         Runnable block = blockOnce(cluster);
-        topic.subscribe(message -> {
+        topic.onMessage(message -> {
             block.run();
             slow.add(message.sequence());
         });
-        topic.subscribe(message -> quick.add(message.sequence()));
-        topic.onLost(loss -> LongStream.rangeClosed(loss.first(), loss.last()).forEach(lost::add));
+        topic.onMessage(message -> quick.add(message.sequence()));
+        topic.onLost(loss -> {
+            var range = (Topic.Loss.Range) loss;
+            LongStream.rangeClosed(range.first(), range.last()).forEach(lost::add);
+        });
 
-        for (int i = 0; i < 100; i++) topic.publish(new byte[100_000]).join();
+        for (int i = 0; i < 100; i++) topic.publish("x".repeat(100_000)).join();
         cluster.runFor(Duration.ofSeconds(1));
 
         List<Long> all = LongStream.rangeClosed(1, 100).boxed().toList();
@@ -150,9 +167,9 @@ class SlowListenerTest {
         Grapevine node = cluster.node(0);
         List<String> services = new ArrayList<>();
         List<Kind> changes = new ArrayList<>();
-        node.services().listen(name -> cluster.runFor(Duration.ofMinutes(10)));
+        node.services().onChange(name -> cluster.runFor(Duration.ofMinutes(10)));
         node.onMember(change -> cluster.runFor(Duration.ofMinutes(10)));
-        node.services().listen(services::add);
+        node.services().onChange(services::add);
         node.onMember(change -> changes.add(change.kind()));
 
         cluster.crash(2);

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 
@@ -9,8 +10,9 @@ class StateLimitsTest {
     @GrapevineTest(nodes = 1, seeds = 1)
     void valuesMayTakeAQuarterOfTheHeap(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("small").heapBytes(128 << 20));
-        LwwMap map = cluster.node(0).state().lwwMap("m");
+        LwwMap<byte[]> map = cluster.node(0).state().lwwMap("m", Codec.BYTES);
         for (int i = 0; i < 4; i++) map.put("k" + i, new byte[8 << 20]).join();
-        assertThatThrownBy(() -> map.put("more", "x").join()).hasMessageContaining("the limit is " + (32 << 20));
+        assertThatThrownBy(() -> map.put("more", new byte[1]).join())
+                .hasMessageContaining("the limit is " + (32 << 20));
     }
 }

@@ -5,6 +5,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.WriteResult;
@@ -54,8 +55,8 @@ class StateThroughputTest {
             for (int i = 0; i < bytes / valueBytes; i++)
                 map(cluster.node(i % 3)).put("k" + i, value(cluster, valueBytes));
             if (hasCollected) { // a newcomer must then reconcile
-                cluster.node(0).state().set("set").add("gone").join();
-                cluster.node(0).state().set("set").remove("gone").join();
+                cluster.node(0).state().set("set", Codec.STRING).add("gone").join();
+                cluster.node(0).state().set("set", Codec.STRING).remove("gone").join();
             }
             cluster.runFor(ofSeconds(30));
             long before = sentBytes(cluster);
@@ -119,7 +120,7 @@ class StateThroughputTest {
         cluster.settings(i -> Grapevine.builder("n" + i).heapBytes(128 << 20));
         settle(cluster);
         cluster.pause(1);
-        LwwMap map = map(cluster.node(0));
+        LwwMap<byte[]> map = map(cluster.node(0));
         for (int i = 0; i < 3; i++) {
             for (int j = 0; j < 500; j++) map.put("k" + j, new byte[VALUE_BYTES]);
             cluster.runFor(ofMillis(400));
@@ -189,8 +190,8 @@ class StateThroughputTest {
         return value;
     }
 
-    private static LwwMap map(Grapevine node) {
-        return node.state().lwwMap("m");
+    private static LwwMap<byte[]> map(Grapevine node) {
+        return node.state().lwwMap("m", Codec.BYTES);
     }
 
     private static int size(Grapevine node) {

@@ -2,8 +2,10 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import dev.grapevine.sim.Partition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,11 +20,12 @@ class SyncPastGapTest {
     void aNewcomerIsReadyOnceItHasWhatIsRetained(int before) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.awaitJoined();
-            Topic topic = cluster.node(2).topic("t").withRetention(Duration.ofHours(1));
+            Topic<String> topic =
+                    cluster.node(2).topic("t", Codec.STRING, TopicOptions.DEFAULT.withRetention(Duration.ofHours(1)));
             for (int i = 0; i < before; i++) topic.publish("before");
             cluster.runFor(Duration.ofSeconds(5));
             cluster.simulation().network().partition(Partition.split(3, 3), Partition.Scope.TCP);
-            topic.publish(new byte[20_000]);
+            topic.publish("x".repeat(20_000));
             cluster.runFor(Duration.ofMillis(1)); // so that it is a batch of its own
             topic.publish("behind the gap");
             cluster.runFor(Duration.ofMillis(50));
@@ -35,7 +38,7 @@ class SyncPastGapTest {
                 cluster.runFor(Duration.ofSeconds(9));
                 Grapevine newcomer = cluster.add();
                 List<String> received = new ArrayList<>();
-                newcomer.topic("t").subscribe(message -> received.add(message.asString()));
+                newcomer.topic("t", Codec.STRING).onMessage(message -> received.add(message.value()));
                 newcomer.initialSync(Duration.ofSeconds(5)).join();
 
                 assertThat(received).hasSize(before + 1).contains("behind the gap");

@@ -3,9 +3,11 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Subscription;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.core.RejectedException;
 import dev.grapevine.sim.Latency;
@@ -29,6 +31,7 @@ class TopicFlowTest {
     private static final Duration CUT_OFF = Duration.ofSeconds(10);
     private static final long SMALL_HEAP = 64 << 20; // 2 MiB of retention, queues of 4 MiB
     private static final int KIB = 1_024;
+    private static final TopicOptions FIFO = TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO);
 
     /** Counts messages and losses, and checks that each publisher's messages arrive in order. */
     private static final class Subscriber {
@@ -38,8 +41,11 @@ class TopicFlowTest {
         private long lost;
 
         Subscriber(Grapevine node) {
-            node.topic("t").onLost(loss -> lost += loss.last() - loss.first() + 1);
-            node.topic("t").subscribe(message -> {
+            node.topic("t", Codec.BYTES, FIFO).onLost(loss -> {
+                var range = (Topic.Loss.Range) loss;
+                lost += range.last() - range.first() + 1;
+            });
+            node.topic("t", Codec.BYTES, FIFO).onMessage(message -> {
                 Runnable action = beforeNext;
                 beforeNext = () -> {};
                 action.run();
@@ -54,19 +60,19 @@ class TopicFlowTest {
     /** Publishes messages one after the other, waiting for each. */
     private static final class Publisher {
         private final SimulatedCluster cluster;
-        private final Topic topic;
+        private final Topic<byte[]> topic;
         private final byte[] message;
         private final int total;
         private int accepted;
         private Duration longestWait = Duration.ZERO;
 
         Publisher(SimulatedCluster cluster, int node, int total, int bytes) {
-            this(cluster, cluster.node(node).topic("t"), total, bytes);
+            this(cluster, cluster.node(node).topic("t", Codec.BYTES, FIFO), total, bytes);
         }
 
-        Publisher(SimulatedCluster cluster, Topic topic, int total, int bytes) {
+        Publisher(SimulatedCluster cluster, Topic<byte[]> topic, int total, int bytes) {
             this.cluster = cluster;
-            this.topic = topic.withGuarantee(Guarantee.FIFO);
+            this.topic = topic;
             this.message = new byte[bytes];
             this.total = total;
             publish();
@@ -143,7 +149,7 @@ class TopicFlowTest {
     void aMessageNeverWaitsForOthers(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
         cluster.link(Link.LAN.latency(new Latency.Uniform(100_000, 100_001)));
-        Topic topic = cluster.node(0).topic("t");
+        Topic<String> topic = cluster.node(0).topic("t", Codec.STRING);
         for (long i = 1; i <= 20; i++) {
             topic.publish("m");
             cluster.runFor(Duration.ofNanos(101_000));
@@ -154,8 +160,10 @@ class TopicFlowTest {
     @GrapevineTest(nodes = 2, seeds = 1)
     void aPublisherThatWaitsForEachMessageGetsBatches(SimulatedCluster cluster) {
         List<String> received = new ArrayList<>();
-        cluster.node(1).topic("t").subscribe(message -> received.add(message.sequence() + message.asString()));
-        Topic topic = cluster.node(0).topic("t").withGuarantee(Guarantee.FIFO);
+        cluster.node(1)
+                .topic("t", Codec.STRING)
+                .onMessage(message -> received.add(message.sequence() + message.value()));
+        Topic<String> topic = cluster.node(0).topic("t", Codec.STRING, FIFO);
         topic.publish("a").join();
         List<CompletableFuture<Topic.Publication>> next =
                 List.of(topic.publish("b"), topic.publish(""), topic.publish("d"));
@@ -178,8 +186,10 @@ class TopicFlowTest {
 
             cluster.runFor(stall.minusSeconds(1));
             assertThat(publishers).as("they wait").allMatch(publisher -> publisher.accepted < messages);
-            Topic.Publication unrelated =
-                    cluster.node(0).topic("other").publish(new byte[100_000]).join();
+            Topic.Publication unrelated = cluster.node(0)
+                    .topic("other", Codec.BYTES)
+                    .publish(new byte[100_000])
+                    .join();
             unrelated.deliveredToAll(Duration.ofMillis(500)).join();
 
             awaitAll(cluster, subscribers, (long) count * messages, CUT_OFF);
@@ -221,7 +231,8 @@ class TopicFlowTest {
     void manyTopicsOfOneNodeDoNotEvictEachOthersUnsentMessages(SimulatedCluster cluster) {
         subscribe(cluster, 128 << 20);
         cluster.simulation().bandwidth(cluster.host(0), 8 << 20);
-        for (int i = 0; i < 40; i++) new Publisher(cluster, cluster.node(0).topic("t" + i), 100, 4 * KIB);
+        for (int i = 0; i < 40; i++)
+            new Publisher(cluster, cluster.node(0).topic("t" + i, Codec.BYTES, FIFO), 100, 4 * KIB);
         cluster.runFor(CUT_OFF);
         assertThat(sum(cluster, "topic_messages_delivered")).isEqualTo(2 * 40 * 100);
     }
@@ -229,7 +240,8 @@ class TopicFlowTest {
     @GrapevineTest(nodes = 2, seeds = 1)
     void closingAStalledSubscriptionReleasesThePublisher(SimulatedCluster cluster) {
         subscribe(cluster, SMALL_HEAP);
-        Subscription stalled = cluster.node(1).topic("t").subscribe(message -> cluster.runFor(Duration.ofHours(1)));
+        Subscription stalled =
+                cluster.node(1).topic("t", Codec.BYTES, FIFO).onMessage(message -> cluster.runFor(Duration.ofHours(1)));
         Publisher publisher = new Publisher(cluster, 0, 10_000, KIB);
         cluster.runFor(Duration.ofSeconds(1));
         assertThat(publisher.accepted).isLessThan(10_000);
@@ -304,7 +316,7 @@ class TopicFlowTest {
     @GrapevineTest(nodes = 2, seeds = 1)
     void aFullPublishQueueRejectsOnlyItsOwnTopic(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
-        Topic topic = cluster.node(0).topic("t").withGuarantee(Guarantee.FIFO);
+        Topic<byte[]> topic = cluster.node(0).topic("t", Codec.BYTES, FIFO);
         int accepted = 0;
         while (!topic.publish(new byte[KIB]).isCompletedExceptionally()) accepted++;
 
@@ -312,7 +324,11 @@ class TopicFlowTest {
         assertThatThrownBy(topic.publish(new byte[KIB])::join)
                 .hasCauseInstanceOf(RejectedException.class)
                 .hasMessageContaining("cannot publish to t: the publish queue is full");
-        assertThat(cluster.node(0).topic("other").publish(new byte[KIB]).join().sequence())
+        assertThat(cluster.node(0)
+                        .topic("other", Codec.BYTES)
+                        .publish(new byte[KIB])
+                        .join()
+                        .sequence())
                 .isEqualTo(1);
         awaitAll(cluster, subscribers, accepted, CUT_OFF);
     }
@@ -320,20 +336,20 @@ class TopicFlowTest {
     @GrapevineTest(nodes = 3, seeds = 2)
     void aGracefulLeaveSendsWhatWasPublishedBeforeAndRejectsTheRest(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, 1 << 30);
-        Topic topic = cluster.node(0).topic("t").withGuarantee(Guarantee.FIFO);
-        topic.publish("first").join();
+        Topic<byte[]> topic = cluster.node(0).topic("t", Codec.BYTES, FIFO);
+        topic.publish(new byte[5]).join();
         for (int i = 1; i < 5_000; i++) topic.publish(new byte[KIB]);
         CompletableFuture<?> left = cluster.node(0).leave();
         cluster.runFor(Duration.ofMillis(1));
 
-        assertThatThrownBy(topic.publish("late")::join).hasMessageContaining("leaving");
+        assertThatThrownBy(topic.publish(new byte[4])::join).hasMessageContaining("leaving");
         left.join();
         awaitAll(cluster, subscribers.subList(1, 3), 5_000, Duration.ZERO.plusMillis(1));
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aDependentStageMayWaitForALaterMessageOfItsBatch(SimulatedCluster cluster) {
-        Topic topic = cluster.node(0).topic("t");
+        Topic<String> topic = cluster.node(0).topic("t", Codec.STRING);
         CompletableFuture<?> first = topic.publish("a");
         CompletableFuture<?> second = topic.publish("b");
         AtomicBoolean hasWaited = new AtomicBoolean();
@@ -343,10 +359,10 @@ class TopicFlowTest {
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void numbersContinueAfterThousandsOfOtherTopics(SimulatedCluster cluster) {
-        Topic topic = cluster.node(0).topic("t");
+        Topic<String> topic = cluster.node(0).topic("t", Codec.STRING);
         for (long i = 1; i <= 3_000; i++) {
             assertThat(topic.publish("m").join().sequence()).isEqualTo(i);
-            cluster.node(0).topic("t" + i).publish("m").join();
+            cluster.node(0).topic("t" + i, Codec.STRING).publish("m").join();
         }
     }
 

@@ -2,8 +2,10 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.sim.Partition;
 import java.time.Duration;
@@ -18,12 +20,13 @@ class TopicGapTest {
     private static final Duration RETENTION = Duration.ofMinutes(5);
 
     private record Subscriber(List<Long> received, List<Long> lost) {
-        static Subscriber on(Grapevine node) {
+        static Subscriber on(Topic<byte[]> topic) {
             Subscriber subscriber = new Subscriber(new ArrayList<>(), new ArrayList<>());
-            node.topic("t").subscribe(message -> subscriber.received.add(message.sequence()));
-            node.topic("t")
-                    .onLost(loss ->
-                            LongStream.rangeClosed(loss.first(), loss.last()).forEach(subscriber.lost::add));
+            topic.onMessage(message -> subscriber.received.add(message.sequence()));
+            topic.onLost(loss -> {
+                var range = (Topic.Loss.Range) loss;
+                LongStream.rangeClosed(range.first(), range.last()).forEach(subscriber.lost::add);
+            });
             return subscriber;
         }
     }
@@ -34,9 +37,11 @@ class TopicGapTest {
     void aJoinerGetsTheMessagesBehindTheGapAndALossEvent(Guarantee guarantee, String pattern, int more) {
         try (SimulatedCluster cluster = SimulatedCluster.of(4, 1)) {
             cluster.awaitJoined();
-            Deployment<Subscriber> subscribers = cluster.deploy(Subscriber::on);
-            Topic topic = cluster.node(0).topic("t").withGuarantee(guarantee).withRetention(RETENTION);
-            topic.publish("first");
+            TopicOptions options = new TopicOptions(guarantee, RETENTION);
+            Deployment<Subscriber> subscribers =
+                    cluster.deploy(node -> Subscriber.on(node.topic("t", Codec.BYTES, options)));
+            Topic<byte[]> topic = cluster.node(0).topic("t", Codec.BYTES, options);
+            topic.publish(new byte[5]);
             cluster.runFor(Duration.ofSeconds(5));
             Partition noTcp = new Partition.Groups(new int[] {1});
             cluster.simulation().network().partition(noTcp, Partition.Scope.TCP);

@@ -3,8 +3,10 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +22,7 @@ class TopicRetentionTest {
 
     @GrapevineTest(nodes = 3, seeds = 3)
     void messagesOlderThanTheDefaultRetentionAreReportedAsLost(SimulatedCluster cluster) {
-        Outcome outcome = publishDuringOutage(cluster, cluster.node(0).topic("t"), 3, 10);
+        Outcome outcome = publishDuringOutage(cluster, cluster.node(0).topic("t", Codec.BYTES), 3, 10);
 
         assertThat(outcome.received()).isEmpty();
         assertThat(outcome.lost()).containsExactly(1L, 2L, 3L);
@@ -28,7 +30,8 @@ class TopicRetentionTest {
 
     @GrapevineTest(nodes = 3, seeds = 3)
     void aLongerRetentionCoversTheOutage(SimulatedCluster cluster) {
-        Topic topic = cluster.node(0).topic("t").withRetention(Duration.ofHours(1));
+        Topic<byte[]> topic =
+                cluster.node(0).topic("t", Codec.BYTES, TopicOptions.DEFAULT.withRetention(Duration.ofHours(1)));
 
         Outcome outcome = publishDuringOutage(cluster, topic, 40, 100_000);
 
@@ -41,7 +44,8 @@ class TopicRetentionTest {
         int bufferBytes = 2 << 20;
         cluster.settings(index -> Grapevine.builder("node-" + index).topicBufferBytes(bufferBytes));
         cluster.awaitJoined();
-        Topic topic = cluster.node(0).topic("t").withRetention(Duration.ofHours(1));
+        Topic<byte[]> topic =
+                cluster.node(0).topic("t", Codec.BYTES, TopicOptions.DEFAULT.withRetention(Duration.ofHours(1)));
 
         Outcome outcome = publishDuringOutage(cluster, topic, 4_000, 1_000);
 
@@ -54,24 +58,24 @@ class TopicRetentionTest {
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void limitsAreValidated(SimulatedCluster cluster) {
-        Topic topic = cluster.node(0).topic("t");
-
-        assertThatThrownBy(() -> topic.withRetention(Duration.ofHours(25)))
+        assertThatThrownBy(() -> TopicOptions.DEFAULT.withRetention(Duration.ofHours(25)))
                 .hasMessage("retention must be between zero and one day: PT25H");
         assertThatThrownBy(() -> Grapevine.builder("a").topicBufferBytes((2 << 20) - 1))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("topicBufferBytes");
     }
 
-    private static Outcome publishDuringOutage(SimulatedCluster cluster, Topic topic, int messages, int sizeBytes) {
+    private static Outcome publishDuringOutage(
+            SimulatedCluster cluster, Topic<byte[]> topic, int messages, int sizeBytes) {
         Outcome outcome = new Outcome(new ArrayList<>(), new ArrayList<>());
-        Topic subscribed = cluster.node(SUBSCRIBER).topic(topic.name());
-        subscribed.subscribe(message -> outcome.received().add(message.sequence()));
+        Topic<byte[]> subscribed = cluster.node(SUBSCRIBER).topic(topic.name(), Codec.BYTES);
+        subscribed.onMessage(message -> outcome.received().add(message.sequence()));
         subscribed.onLost(loss -> {
-            assertThat(loss.origin()).isEqualTo("node-0");
-            LongStream.rangeClosed(loss.first(), loss.last()).forEach(outcome.lost()::add);
+            var range = (Topic.Loss.Range) loss;
+            assertThat(range.origin()).isEqualTo("node-0");
+            LongStream.rangeClosed(range.first(), range.last()).forEach(outcome.lost()::add);
         });
-        cluster.node(SUBSCRIBER).topic("other").onLost(loss -> {
+        cluster.node(SUBSCRIBER).topic("other", Codec.BYTES).onLost(loss -> {
             throw new AssertionError("loss reported on the wrong topic: " + loss);
         });
 

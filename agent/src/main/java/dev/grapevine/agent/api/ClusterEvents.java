@@ -25,7 +25,7 @@ final class ClusterEvents {
     ClusterEvents(Catalog catalog) {
         Grapevine node = catalog.node();
         node.onMember(this::onMemberChanged);
-        node.listen(event -> {
+        node.onEvent(event -> {
             if (event instanceof Isolated) emit("state", "isolated", node.name(), "no other member responds");
             if (event instanceof Rejoined rejoined)
                 emit("state", "rejoined", node.name(), rejoined.from() + " responds again");

@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Request;
 import dev.grapevine.agent.http.Json;
@@ -61,8 +62,8 @@ final class DeliveryTracer {
 
     DeliveryTracer(Grapevine node) {
         this.node = node;
-        node.listen(this::onEvent);
-        node.rpc().onRequest(HANDLER, this::onRequest);
+        node.onEvent(this::onEvent);
+        node.rpc().method(HANDLER, Codec.BYTES, Codec.BYTES).onRequest(this::onRequest);
     }
 
     private void onEvent(Event event) {
@@ -79,16 +80,17 @@ final class DeliveryTracer {
         }
     }
 
-    private void onRequest(Request request) {
-        MessageId id = Json.read(request.bytes(), MessageId.class);
+    private void onRequest(Request<byte[], byte[]> request) {
+        MessageId id = Json.read(request.value(), MessageId.class);
         Optional<Receipt> match;
         synchronized (recent) {
             match = recent.stream().filter(receipt -> receipt.contains(id)).findFirst();
         }
-        match.ifPresent(receipt -> request.respond(Json.write(new Arrival(
-                receipt.hops() == 0 ? "" : memberName(receipt.sender()),
-                receipt.hops(),
-                System.nanoTime() - node.startNanos() - receipt.atNanos()))));
+        request.respond(match.map(receipt -> Json.write(new Arrival(
+                        receipt.hops() == 0 ? "" : memberName(receipt.sender()),
+                        receipt.hops(),
+                        System.nanoTime() - node.startNanos() - receipt.atNanos())))
+                .orElse(new byte[0]));
     }
 
     private String memberName(@Nullable Address address) {
@@ -103,8 +105,8 @@ final class DeliveryTracer {
     List<Hop> trace(String topic, long sequence, long publishedNanos) {
         byte[] request = Json.write(new MessageId(topic, node.name(), sequence));
         List<Hop> estimates = ScatterGather.request(node, HANDLER, request, (response, respondedNanos) -> {
-            if (response.bytes().length == 0) return null; // no longer among its recent messages
-            Arrival arrival = Json.read(response.bytes(), Arrival.class);
+            if (response.value().length == 0) return null; // no longer among its recent messages
+            Arrival arrival = Json.read(response.value(), Arrival.class);
             double millis = Math.max(0, respondedNanos - publishedNanos - arrival.agoNanos()) / 1e6;
             return new Hop(response.member(), arrival.from().isEmpty() ? null : arrival.from(), arrival.hops(), millis);
         });

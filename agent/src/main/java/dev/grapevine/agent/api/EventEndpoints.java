@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import dev.grapevine.Codec;
 import dev.grapevine.Topic;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
@@ -64,15 +65,15 @@ final class EventEndpoints {
 
     private final ClusterEvents stream;
     private final Catalog catalog;
-    private final Topic topic;
+    private final Topic<byte[]> topic;
     private final ArrayDeque<UserEvent> recent = new ArrayDeque<>(); // guarded by itself
     private long eventCount; // guarded by recent
 
     EventEndpoints(Catalog catalog, ClusterEvents stream) {
         this.catalog = catalog;
         this.stream = stream;
-        this.topic = catalog.node().topic("grapevine/events");
-        topic.subscribe(message -> onUserEvent(message.bytes()));
+        this.topic = catalog.node().topic("grapevine/events", Codec.BYTES);
+        topic.onMessage(message -> onUserEvent(message.value()));
     }
 
     Response fire(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {

@@ -2,6 +2,7 @@ package dev.grapevine.agent.api;
 
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Query;
@@ -18,6 +19,7 @@ import dev.grapevine.agent.http.ServerStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -64,7 +66,9 @@ final class GrapevineEndpoints {
         this.catalog = catalog;
         this.node = catalog.node();
         this.tracer = new DeliveryTracer(node);
-        node.rpc().onRequest(VIEW_HANDLER, request -> request.respond(Json.write(suspicions())));
+        node.rpc()
+                .method(VIEW_HANDLER, Codec.BYTES, Codec.BYTES)
+                .onRequest(request -> request.respond(Json.write(suspicions())));
     }
 
     Response members(Request request) throws InterruptedException {
@@ -107,7 +111,7 @@ final class GrapevineEndpoints {
                 node,
                 VIEW_HANDLER,
                 new byte[0],
-                (response, respondedNanos) -> MemberView.of(response.member(), Json.readStringMap(response.bytes())))));
+                (response, respondedNanos) -> MemberView.of(response.member(), Json.readStringMap(response.value())))));
     }
 
     Response why(Request request) {
@@ -121,7 +125,7 @@ final class GrapevineEndpoints {
         String topic = requireName(request);
         long publishedNanos = System.nanoTime();
         Topic.Publication publication =
-                node.topic(topic).publish(request.body()).get(10, TimeUnit.SECONDS);
+                node.topic(topic, Codec.BYTES).publish(request.body()).get(10, TimeUnit.SECONDS);
         if (!request.has("delivery")) return Response.EMPTY;
         Topic.Delivery delivery = publication.deliveredToAll().get(1, TimeUnit.MINUTES);
         return Response.json(new DeliveryReport(
@@ -129,10 +133,12 @@ final class GrapevineEndpoints {
     }
 
     Response query(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {
-        Query.Result result =
-                node.query(requireName(request)).with(request.body()).send().get(1, TimeUnit.MINUTES);
+        Query.Result<byte[]> result = node.query(requireName(request), Codec.BYTES, Codec.BYTES)
+                .send(request.body())
+                .get(1, TimeUnit.MINUTES);
         List<QueryResponse> responses = result.responses().stream()
-                .map(response -> new QueryResponse(response.member(), response.asString()))
+                .map(response ->
+                        new QueryResponse(response.member(), new String(response.value(), StandardCharsets.UTF_8)))
                 .toList();
         return Response.json(new QueryResult(result.targets(), result.acknowledged(), responses));
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import dev.grapevine.Codec;
 import dev.grapevine.LwwMap;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
@@ -31,14 +32,14 @@ final class KvEndpoints {
     private static final long WRITE_TIMEOUT_SECONDS = 10;
 
     private final Catalog catalog;
-    private final LwwMap map;
+    private final LwwMap<byte[]> map;
     private final Revisions revisions;
 
     KvEndpoints(Catalog catalog) {
         this.catalog = catalog;
-        this.map = catalog.node().state().lwwMap("kv");
+        this.map = catalog.node().state().lwwMap("kv", Codec.BYTES);
         this.revisions = new Revisions(catalog.index());
-        map.listen("", change -> onChanged(change.key()));
+        map.onChange(change -> onChanged(change.key()));
     }
 
     /** Wakes the watchers of a key and of the directories above it. Local writes do not wait for the listener. */

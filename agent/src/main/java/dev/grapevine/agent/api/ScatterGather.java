@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Response;
 import dev.grapevine.membership.Member;
@@ -20,7 +21,7 @@ final class ScatterGather {
     @FunctionalInterface
     interface Parser<T> {
         @Nullable
-        T parse(Response response, long respondedNanos);
+        T parse(Response<byte[]> response, long respondedNanos);
     }
 
     /** Returns the parsed responses. Skips members that fail to respond, such as library nodes without the handler. */
@@ -33,7 +34,8 @@ final class ScatterGather {
             for (String member : members.subList(i, Math.min(i + BATCH_SIZE, members.size()))) {
                 long sentNanos = System.nanoTime();
                 batch.add(node.rpc()
-                        .request(member, handler, payload, TIMEOUT)
+                        .method(handler, Codec.BYTES, Codec.BYTES)
+                        .request(member, payload, TIMEOUT)
                         .<@Nullable T>thenApply(
                                 response -> parser.parse(response, sentNanos + (System.nanoTime() - sentNanos) / 2))
                         .exceptionally(failure -> null));

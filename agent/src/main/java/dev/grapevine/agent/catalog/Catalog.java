@@ -70,7 +70,7 @@ public final class Catalog {
         this.maxStale = maxStale;
         confirmed = keepHealthWhenIsolated ? new ConfirmedStatuses(node, this::onHostChanged) : null;
         external = new ExternalHosts(node, this::notifyHostListeners, this::onServiceChanged);
-        node.services().listen(this::onServiceChanged);
+        node.services().onChange(this::onServiceChanged);
         node.services().onNodeChecks(this::notifyHostListeners);
         node.onMember(change -> notifyHostListeners(change.member().name()));
         onService(service -> {

@@ -1,5 +1,6 @@
 package dev.grapevine.agent.catalog;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.Service;
@@ -28,7 +29,7 @@ public final class ExternalHosts {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalHosts.class);
 
     private final Grapevine node;
-    private final LwwMap map;
+    private final LwwMap<byte[]> map;
     private final Consumer<String> onHost;
     private final Consumer<String> onService;
     // All guarded by this. Hosts are keyed by their prefix.
@@ -42,13 +43,13 @@ public final class ExternalHosts {
     /** The listeners get the names of the hosts and services that have changed. */
     ExternalHosts(Grapevine node, Consumer<String> onHost, Consumer<String> onService) {
         this.node = node;
-        this.map = node.state().lwwMap("grapevine/external");
+        this.map = node.state().lwwMap("grapevine/external", Codec.BYTES);
         this.onHost = onHost;
         this.onService = onService;
     }
 
     void start() {
-        map.listen("", change -> refresh(change.key()));
+        map.onChange(change -> refresh(change.key()));
         map.keys().forEach(this::refresh);
         node.onMember(
                 change -> servicesOf(change.member().name()).forEach(service -> onService.accept(service.name())));

@@ -97,7 +97,7 @@ final class ServicePublisher {
 
     /** Corrects what the cluster still attributes to this node from a previous run, now and whenever it reappears. */
     void removeStale() {
-        registry.listen(name -> registry.find(name).stream()
+        registry.onChange(name -> registry.find(name).stream()
                 .filter(instance -> instance.node().name().equals(node))
                 .forEach(instance -> reconcile(instance.service())));
         registry.onNodeChecks(member -> {

@@ -1,7 +1,9 @@
 package dev.grapevine.agent.keyring;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.RpcException;
+import dev.grapevine.RpcMethod;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.membership.Member;
@@ -59,6 +61,7 @@ public final class ClusterKeyring {
     }
 
     private final Grapevine node;
+    private final RpcMethod<byte[], byte[]> method;
     private final LocalKeyring local;
     private final boolean isEncrypted;
 
@@ -67,10 +70,8 @@ public final class ClusterKeyring {
         this.node = node;
         this.local = local;
         this.isEncrypted = isEncrypted;
-        node.rpc()
-                .onRequest(
-                        HANDLER,
-                        request -> request.respond(Json.write(apply(Json.read(request.bytes(), Request.class)))));
+        this.method = node.rpc().method(HANDLER, Codec.BYTES, Codec.BYTES);
+        method.onRequest(request -> request.respond(Json.write(apply(Json.read(request.value(), Request.class)))));
     }
 
     private Reply apply(Request request) {
@@ -155,9 +156,8 @@ public final class ClusterKeyring {
             if (member.isLive())
                 replies.put(
                         member.name(),
-                        node.rpc()
-                                .request(member.name(), HANDLER, request, TIMEOUT)
-                                .thenApply(response -> Json.read(response.bytes(), Reply.class)));
+                        method.request(member.name(), request, TIMEOUT)
+                                .thenApply(response -> Json.read(response.value(), Reply.class)));
         }
         replies.forEach((member, reply) -> add(member, reply, report));
         return report;

@@ -193,7 +193,7 @@ public final class DemoCommand implements Callable<Integer> {
         awaitAllMembers();
         for (int i = 0; i < nodes.size(); i++) {
             int node = i;
-            nodes.get(i).listen(event -> onEvent(node, event, cluster));
+            nodes.get(i).onEvent(event -> onEvent(node, event, cluster));
         }
         return millisSince(joinStartNanos);
     }

@@ -68,7 +68,7 @@ final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseabl
         // IPv6 nodes cannot reach an IPv4-only socket.
         node = configure(inspector.endpoint(servers.getFirst()))
                 .bind(bind.isWildcard() && hasIpv6 ? new Address(0, 0, bind.port(), true) : bind)
-                .listener(this::onEvent)
+                .onEvent(this::onEvent)
                 .start();
         Runtime.getRuntime().addShutdownHook(hook); // before any node learns of the observer
         try {

@@ -61,7 +61,7 @@ public final class TraceCommand implements Callable<Integer> {
             throw new ParameterException(
                     command, "--node " + node + ": the nodes are n0 to n" + (scenario.nodes() - 1));
         ScenarioRun run = new ScenarioRun(scenario);
-        run.observe(new Transcript(command.getOut()::println, node));
+        run.onEvent(new Transcript(command.getOut()::println, node));
         long untilNanos = (long) Math.min(untilSeconds * 1e9, (double) scenario.durationNanos());
         try (InterruptHandler interrupts = new InterruptHandler()) {
             while (run.nowNanos() < untilNanos && !interrupts.cancelled().get())

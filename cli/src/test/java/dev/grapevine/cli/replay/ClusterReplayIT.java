@@ -60,7 +60,7 @@ class ClusterReplayIT {
                         .probeInterval(Duration.ofMillis(160))
                         .record(directory);
                 if (i > 0) builder.seeds("127.0.0.1:" + nodes.getFirst().port());
-                nodes.add(builder.start(node -> node.listen(event -> {
+                nodes.add(builder.start(node -> node.onEvent(event -> {
                     if (!(event instanceof Rumor rumor)) return;
                     received.put(name, rumor);
                     allReceived.countDown();

@@ -3,7 +3,9 @@ package dev.grapevine.cli.replay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RingOptions;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.runtime.DatagramFilter;
@@ -74,12 +76,13 @@ class StateReplayIT {
                 if (i > 0) builder.seeds(nodes.getFirst().address().toString());
                 nodes.add(builder.start(node -> {
                     node.ring("available");
-                    node.ring("exclusive").quorum(3);
+                    node.ring("exclusive", RingOptions.exclusive(3));
                 }));
             }
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> nodes.stream()
-                            .allMatch(node -> node.ring("exclusive").isStable()));
+                            .allMatch(node -> node.ring("exclusive", RingOptions.exclusive(3))
+                                    .isStable()));
             nodes.getLast().close();
         } finally {
             nodes.forEach(Grapevine::kill);
@@ -89,11 +92,11 @@ class StateReplayIT {
 
     private static void write(Grapevine node, int round) {
         String value = node.name() + "-" + round;
-        node.state().nodeState().put("load", value).join();
-        node.state().lwwMap("config").put("mode", value).join();
-        var carts = node.state().multiValueMap("carts");
+        node.state().nodeState(Codec.STRING).put("load", value).join();
+        node.state().lwwMap("config", Codec.STRING).put("mode", value).join();
+        var carts = node.state().multiValueMap("carts", Codec.STRING);
         (round % 4 == 3 ? carts.remove("cart", carts.get("cart")) : carts.put("cart", value, carts.get("cart"))).join();
-        var drained = node.state().set("drained");
+        var drained = node.state().set("drained", Codec.STRING);
         (round % 3 == 2 ? drained.remove("rack") : drained.add("rack")).join();
         node.state().counter("visits").add(1).join();
     }
@@ -108,7 +111,7 @@ class StateReplayIT {
                     .start()) {
                 node.state().counter("visits").add(1).get(10, TimeUnit.SECONDS);
                 node.state()
-                        .multiValueMap("carts")
+                        .multiValueMap("carts", Codec.STRING)
                         .put("alice", "large ".repeat(1000))
                         .get(10, TimeUnit.SECONDS);
                 assertThat(node.state().counter("visits").value()).isEqualTo(run + 1L);

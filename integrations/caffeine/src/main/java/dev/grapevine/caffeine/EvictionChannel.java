@@ -1,5 +1,6 @@
 package dev.grapevine.caffeine;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeState;
 import dev.grapevine.Subscription;
@@ -23,7 +24,7 @@ final class EvictionChannel implements AutoCloseable {
     // Starts each message, so that a second cache with this name on this node is evicted too.
     private final String sender = HexFormat.of().toHexDigits(INSTANCES.incrementAndGet());
     private final Grapevine node;
-    private final Topic topic;
+    private final Topic<String> topic;
     private final Consumer<String> evict;
     private final List<Subscription> subscriptions;
     private final Set<String> heardFromStart = ConcurrentHashMap.newKeySet(); // members whose first eviction arrived
@@ -32,13 +33,13 @@ final class EvictionChannel implements AutoCloseable {
     /** @param evict gets the {@linkplain KeyIds ID} of each key that another member evicts; {@link KeyIds#ANY} for all */
     EvictionChannel(Grapevine node, String cacheName, Consumer<String> evict) {
         this.node = node;
-        this.topic = node.topic("grapevine.cache." + cacheName);
+        this.topic = node.topic("grapevine.cache." + cacheName, Codec.STRING);
         this.evict = evict;
         this.subscriptions = List.of(
-                topic.subscribe(this::onMessage),
+                topic.onMessage(this::onMessage),
                 topic.onLost(loss -> evict.accept(KeyIds.ANY)),
                 node.onMember(this::onMember),
-                node.state().nodeState().listenToKey(topic.name(), this::onHasEvicted));
+                node.state().nodeState(Codec.STRING).onKeyChange(topic.name(), this::onHasEvicted));
     }
 
     /** Sends an eviction. If the node rejects it, the next one that it accepts is followed by one of all keys. */
@@ -56,18 +57,19 @@ final class EvictionChannel implements AutoCloseable {
      */
     private void announceFirst(Topic.Publication first) {
         first.deliveredToAll()
-                .whenComplete((delivery, failure) -> node.state().nodeState().put(topic.name(), ""));
+                .whenComplete((delivery, failure) ->
+                        node.state().nodeState(Codec.STRING).put(topic.name(), ""));
     }
 
-    private void onMessage(Topic.Message message) {
-        String text = message.asString();
+    private void onMessage(Topic.Message<String> message) {
+        String text = message.value();
         if (message.origin().equals(node.name()) && text.startsWith(sender)) return;
         if (message.sequence() == 1) heardFromStart.add(message.origin());
         evict.accept(text.length() > sender.length() ? text.substring(sender.length()) : KeyIds.ANY);
     }
 
-    private void onHasEvicted(NodeState.Change change) {
-        if (change.bytes() == null || change.owner().equals(node.name())) return;
+    private void onHasEvicted(NodeState.Change<String> change) {
+        if (change.value() == null || change.owner().equals(node.name())) return;
         if (!heardFromStart.remove(change.owner())) evict.accept(KeyIds.ANY);
     }
 

@@ -59,7 +59,7 @@ final class ServiceResolver extends NameResolver {
     public void start(Listener2 listener) {
         this.listener = listener;
         if (!node.isClosed()) {
-            subscriptions.add(node.services().listen(name -> {
+            subscriptions.add(node.services().onChange(name -> {
                 if (name.equalsIgnoreCase(service)) context.execute(this::refresh);
             }));
             subscriptions.add(node.onMember(change -> context.execute(this::refresh))); // owners may have moved

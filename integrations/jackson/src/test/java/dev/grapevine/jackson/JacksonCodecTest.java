@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import dev.grapevine.TypedMap;
+import dev.grapevine.LwwMap;
 import dev.grapevine.testkit.SimulatedCluster;
 import io.javalin.http.Cookie;
 import java.lang.reflect.Type;
@@ -121,8 +121,8 @@ class JacksonCodecTest {
     void bothVersionsOfARecordReadEachOther() {
         try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
             cluster.awaitJoined();
-            TypedMap<Old> older = cluster.node(0).state().lwwMap("m", JacksonCodec.of(Old.class));
-            TypedMap<New> newer = cluster.node(1).state().lwwMap("m", JacksonCodec.of(New.class));
+            LwwMap<Old> older = cluster.node(0).state().lwwMap("m", JacksonCodec.of(Old.class));
+            LwwMap<New> newer = cluster.node(1).state().lwwMap("m", JacksonCodec.of(New.class));
             older.put("a", new Old("a", 1)).join().replicatedToAll().join();
             newer.put("b", new New("b", 2, Instant.EPOCH))
                     .join()

@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -18,10 +19,10 @@ import java.lang.annotation.Target;
  * void onShipment(Shipment shipment) { ... }
  * }</pre>
  *
- * <p>The method has one parameter: a {@code String}, a {@code byte[]}, a {@link Topic.Message}, or any other type, which
+ * <p>The method has one parameter: a {@code String}, a {@code byte[]}, or any other type, which
  * is decoded by the bean of the type {@code Codec<T>} if there is one, and otherwise from JSON. For the publisher's name
- * too, use {@code TypedTopic.Message<T>}. A message that cannot be decoded is skipped; see {@link
- * Grapevine#onDecodingFailure}.
+ * too, use {@code Topic.Message<T>}. A message that cannot be decoded is skipped; see {@link
+ * Grapevine#onDecodingFailure}. The listener does not open the topic, so it works with any {@link TopicOptions}.
  */
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 @Retention(RetentionPolicy.RUNTIME)

@@ -3,7 +3,6 @@ package dev.grapevine.spring;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
-import dev.grapevine.TypedTopic;
 import dev.grapevine.jackson.JacksonCodec;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
@@ -63,10 +62,12 @@ final class ListenerSubscriber implements SmartInitializingSingleton {
         Consumer<Object> call = argument -> ReflectionUtils.invokeMethod(invocable, bean, argument);
 
         ResolvableType parameter = ResolvableType.forMethodParameter(method, 0, type);
-        if (parameter.toClass() == Topic.Message.class) node.topic(topic).subscribe(call);
-        else if (parameter.toClass() == TypedTopic.Message.class)
-            node.topic(topic, codecOf(parameter.getGeneric(0))).subscribe(call);
-        else node.topic(topic, codecOf(parameter)).subscribe(message -> call.accept(message.value()));
+        // Neither call opens the topic, so the application can open it with any options, before or after.
+        if (parameter.toClass() == Topic.Message.class) {
+            ResolvableType value = parameter.getGeneric(0);
+            Codec<?> codec = value.resolve() == null ? Codec.BYTES : codecOf(value);
+            node.onMessage(topic, codec, call);
+        } else node.onMessage(topic, codecOf(parameter), message -> call.accept(message.value()));
     }
 
     private Codec<?> codecOf(ResolvableType type) {

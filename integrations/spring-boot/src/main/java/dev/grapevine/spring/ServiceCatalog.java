@@ -32,7 +32,7 @@ final class ServiceCatalog implements AutoCloseable {
     ServiceCatalog(Grapevine node, @Nullable String zone) {
         this.node = node;
         this.zone = zone;
-        subscription = node.services().listen(name -> {
+        subscription = node.services().onChange(name -> {
             if (refresh(name)) listener.run();
         });
         node.services().names().forEach(this::refresh);

@@ -63,7 +63,7 @@ final class ServiceRegistrar
         this.properties = properties;
         this.health = properties.healthCheckInterval().isZero() ? () -> StatusCheck.UP : health;
         this.isWanted = local.isAutoRegistered();
-        node.services().listen(changed -> removeRestored(StatusCheck::isAutomatic));
+        node.services().onChange(changed -> removeRestored(StatusCheck::isAutomatic));
     }
 
     LocalService local() {

@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import java.util.List;
@@ -107,9 +108,9 @@ class ClusterCacheIT {
         withTwoInstances(application, (first, second) -> {
             Prices writer = first.getBean(Prices.class);
             Prices reader = second.getBean(Prices.class);
-            List<Topic.Message> sentByReader = new CopyOnWriteArrayList<>();
+            List<Topic.Message<String>> sentByReader = new CopyOnWriteArrayList<>();
             Grapevine node = second.getBean(Grapevine.class);
-            node.topic("grapevine.cache.prices").subscribe(message -> {
+            node.topic("grapevine.cache.prices", Codec.STRING).onMessage(message -> {
                 if (message.origin().equals(node.name())) sentByReader.add(message);
             });
             reader.get("apple", () -> {});

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import java.time.Duration;
@@ -190,7 +191,7 @@ class DiscoveryIT {
 
             @Override
             public void stop() {
-                known.set(far.state().nodeState().of("shop-1").keySet());
+                known.set(far.state().nodeState(Codec.STRING).asMap("shop-1").keySet());
             }
 
             @Override

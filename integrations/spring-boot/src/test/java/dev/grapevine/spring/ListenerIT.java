@@ -6,7 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
-import dev.grapevine.TypedTopic;
+import dev.grapevine.TopicOptions;
+import dev.grapevine.core.Guarantee;
 import dev.grapevine.jackson.JacksonCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -44,7 +45,7 @@ class ListenerIT {
         }
 
         @GrapevineListener("raw")
-        void message(Topic.Message message) {
+        void message(Topic.Message<?> message) {
             RECEIVED.add("message " + message.sequence());
         }
 
@@ -59,7 +60,7 @@ class ListenerIT {
         }
 
         @GrapevineListener("batches")
-        void batch(TypedTopic.Message<List<Order>> batch) {
+        void batch(Topic.Message<List<Order>> batch) {
             RECEIVED.add(batch.value().getFirst().item() + " from " + batch.origin());
         }
     }
@@ -89,12 +90,14 @@ class ListenerIT {
                         bean -> bean.setLazyInit(true))
                 .run(context -> {
                     Grapevine node = context.getBean(Grapevine.class);
-                    node.topic("text").publish("poison");
-                    node.topic("text").publish("hello");
-                    node.topic("raw").publish("abc");
-                    node.topic("orders").publish("not JSON");
-                    node.topic("orders", JacksonCodec.of(Order.class)).publish(new Order("tea", 2));
-                    node.topic("batches").publish("[{\"item\": \"jam\", \"newField\": 1}]");
+                    TopicOptions fifo =
+                            TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO); // a listener must not rule it out
+                    node.topic("text", Codec.STRING).publish("poison");
+                    node.topic("text", Codec.STRING).publish("hello");
+                    node.topic("raw", Codec.STRING).publish("abc");
+                    node.topic("orders", Codec.STRING, fifo).publish("not JSON");
+                    node.topic("orders", JacksonCodec.of(Order.class), fifo).publish(new Order("tea", 2));
+                    node.topic("batches", Codec.STRING).publish("[{\"item\": \"jam\", \"newField\": 1}]");
                     await().untilAsserted(() -> assertThat(RECEIVED)
                             .containsExactlyInAnyOrder(
                                     "hello", 3, "message 1", new Sku("abc"), new Order("tea", 2), "jam from shop-1"));

@@ -27,7 +27,7 @@ class BitcoinMachineTest {
     private final Map<ScriptedPeer, Host> scriptedHosts = new HashMap<>();
 
     BitcoinMachineTest() {
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.Publish(BitcoinEvent event)) events.add(event);
@@ -145,7 +145,7 @@ class BitcoinMachineTest {
         mine(all.getFirst(), blocks);
         run(5);
         int[] delivered = new int[1];
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.WriteStream(long stream, var bytes)
@@ -616,7 +616,7 @@ class BitcoinMachineTest {
         for (Host host : full) mine(host, blocks);
         Host late = node(0, 1);
         List<Long> requested = new ArrayList<>(); // by stream
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (host == late

@@ -84,7 +84,7 @@ class PropagationTest {
         sim.network()
                 .link(Link.LAN.latency(
                         new Latency.Uniform(1_000_000, 1_100_000))); // the same as in the topic simulation
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.Publish(var event)

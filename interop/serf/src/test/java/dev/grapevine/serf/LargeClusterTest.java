@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.fail;
 
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Latency;
@@ -79,7 +79,7 @@ class LargeClusterTest {
     private void grow(long seed) {
         sim = Simulation.of(seed);
         checker = new InvariantChecker();
-        sim.observe(checker);
+        sim.onEvent(checker);
         sim.network()
                 .link(Link.LAN.latency(new Latency.LogNormal(1_000_000, 0.5)).loss(0.01));
         for (int i = 0; i < NODES; i++)

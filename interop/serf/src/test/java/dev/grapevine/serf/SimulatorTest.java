@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Latency;
@@ -118,7 +118,7 @@ class SimulatorTest {
         sim.network().link(Link.LAN.loss(0.01));
         List<String> failed = new ArrayList<>();
         List<Integer> receivers = new ArrayList<>();
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (!(effect instanceof Effect.Publish(Event event))) return;

@@ -45,9 +45,9 @@ final class LeaseChecker implements Observer {
     private final Map<Integer, Holder> running = new TreeMap<>();
     private final Map<Integer, Tenure> tenures = new TreeMap<>(); // by slot
 
-    LeaseChecker(Simulation sim, int quorum, BiConsumer<String, String> onViolation) {
+    LeaseChecker(Simulation sim, int expectedMembers, BiConsumer<String, String> onViolation) {
         this.sim = sim;
-        this.settings = new RingSettings(quorum, "", "");
+        this.settings = new RingSettings(expectedMembers, "", "");
         this.onViolation = onViolation;
     }
 

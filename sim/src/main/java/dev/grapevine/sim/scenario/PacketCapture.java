@@ -31,7 +31,7 @@ public final class PacketCapture implements Observer {
     /** Starts capturing. Once {@code capacity} datagrams are stored, new ones overwrite old ones. */
     public static PacketCapture on(Simulation simulation, int capacity) {
         PacketCapture capture = new PacketCapture(simulation, capacity);
-        simulation.observe(capture);
+        simulation.onEvent(capture);
         return capture;
     }
 

@@ -6,15 +6,15 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigResolveOptions;
-import dev.grapevine.membership.Profile;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.internal.OpenRing;
+import dev.grapevine.membership.Profile;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
 import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.engine.TransportSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -98,7 +98,7 @@ public final class Scenario {
     final int retentionMillis;
 
     /** The expected size of a ring that all nodes open; 0 for no ring. */
-    final int ringQuorum;
+    final int ringExpectedMembers;
 
     final long rampUpNanos;
     final long durationNanos;
@@ -126,9 +126,8 @@ public final class Scenario {
         protocol = protocol(root);
         settings = SettingsParser.membership(
                 root.section("settings"),
-                MembershipSettings.of(
-                        Profile.valueOf(root.choice("profile", List.of("local", "lan", "wan"), "lan")
-                                .toUpperCase(Locale.ROOT))));
+                MembershipSettings.of(Profile.valueOf(root.choice("profile", List.of("local", "lan", "wan"), "lan")
+                        .toUpperCase(Locale.ROOT))));
         rumors = SettingsParser.rumors(root.section("rumors"), settings);
         transport = SettingsParser.transport(root);
         ConfigSection state = root.section("state");
@@ -136,8 +135,9 @@ public final class Scenario {
         awaitFraction = state.number("await-fraction", 0, 0, 1);
         state.rejectUnknownKeys();
         retentionMillis = (int) (root.nanos("retention", 600 * SECOND) / 1_000_000);
-        ringQuorum = root.integer("ring-quorum", 0, 0, OpenRing.MAX_EXPECTED);
-        if (clusters > 1 && ringQuorum > 0) throw root.error("ring-quorum requires clusters = 1, not " + clusters);
+        ringExpectedMembers = root.integer("ring-expected-members", 0, 0, OpenRing.MAX_EXPECTED);
+        if (clusters > 1 && ringExpectedMembers > 0)
+            throw root.error("ring-expected-members requires clusters = 1, not " + clusters);
         rampUpNanos = root.nanos("ramp-up", 0);
         durationNanos = root.nanos("duration", 60 * SECOND);
         if (durationNanos == 0) throw root.error("duration must be positive");
@@ -217,7 +217,7 @@ public final class Scenario {
                 "rumors",
                 "state",
                 "writes",
-                "ring-quorum",
+                "ring-expected-members",
                 "transport",
                 "max-packet-bytes",
                 "encryption-mode"))

@@ -60,17 +60,17 @@ public final class ScenarioRun {
         sim = Simulation.of(scenario.seed);
         factory = new NodeFactory(scenario);
         runMetrics = new RunMetrics(sim, factory, scenario.expect);
-        sim.observe(runMetrics);
+        sim.onEvent(runMetrics);
         sim.network().link(scenario.link);
         deliveries = new DeliveryChecker(sim, factory, scenario.retentionMillis, runMetrics::violation);
-        sim.observe(deliveries);
+        sim.onEvent(deliveries);
         // Forged packets can make a voter promise anything.
-        leases = scenario.ringQuorum == 0
+        leases = scenario.ringExpectedMembers == 0
                 ? null
-                : new LeaseChecker(sim, scenario.ringQuorum, (invariant, detail) -> {
+                : new LeaseChecker(sim, scenario.ringExpectedMembers, (invariant, detail) -> {
                     if (!runMetrics.isForged()) runMetrics.violation(invariant, detail);
                 });
-        if (leases != null) sim.observe(leases);
+        if (leases != null) sim.onEvent(leases);
         days = new DailyUsage(sim);
         capture = scenario.faults.stream()
                         .anyMatch(fault -> List.of("replay", "extreme-values").contains(fault.kind()))
@@ -119,7 +119,7 @@ public final class ScenarioRun {
     }
 
     private void scheduleWrites(long sampleNanos) {
-        sim.observe(state);
+        sim.onEvent(state);
         every(sampleNanos, () -> state.sample(sampleNanos));
         WorkloadRunner runner = new WorkloadRunner(sim, state, scenario.awaitFraction);
         for (int i = 0; i < scenario.writes.size(); i++) {
@@ -129,14 +129,14 @@ public final class ScenarioRun {
     }
 
     /** Adds an observer, such as a {@link Transcript}. */
-    public void observe(Observer observer) {
-        sim.observe(observer);
+    public void onEvent(Observer observer) {
+        sim.onEvent(observer);
     }
 
     /** Collects data for a report from now on. This does not change the run. */
     public Timeline timeline() {
         Timeline timeline = new Timeline(sim);
-        sim.observe(timeline);
+        sim.onEvent(timeline);
         runMetrics.setTimeline(timeline);
         return timeline;
     }

@@ -24,7 +24,7 @@ class GoldenTranscriptTest {
         List<String> lines = new ArrayList<>();
         ScenarioRun run =
                 new ScenarioRun(Scenario.read(FOLDER.resolve(name + ".conf").toString(), 1, Map.of()));
-        run.observe(new Transcript(lines::add, -1));
+        run.onEvent(new Transcript(lines::add, -1));
         run.run();
         Path golden = FOLDER.resolve(name + ".txt");
         // The longer transcripts contain only faults and events, not packets.

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.Profile;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.sim.Latency;
-import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.sim.TestRuns;
+import dev.grapevine.sim.internal.Rng;
+import dev.grapevine.swim.MembershipSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -357,7 +357,7 @@ class ScenarioTest {
     private static List<String> transcript(String source) {
         List<String> lines = new ArrayList<>();
         ScenarioRun run = new ScenarioRun(Scenario.read(source, 1, Map.of()));
-        run.observe(new Transcript(lines::add, -1));
+        run.onEvent(new Transcript(lines::add, -1));
         run.run();
         return lines;
     }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.serf.SerfEvent;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.node.SerfNode;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -48,7 +48,7 @@ class RpcServerIT {
                 .name("solo")
                 .bind(Address.loopback(0))
                 .tags(Map.of("role", "web"))
-                .listener(event -> SerfAgent.onEvent(event, log, handlers))
+                .onEvent(event -> SerfAgent.onEvent(event, log, handlers))
                 .start();
         timer = new ScheduledThreadPoolExecutor(1);
         ScriptRunner scripts = new ScriptRunner(log, timer, new AgentConfig());

@@ -5,8 +5,8 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Input;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.sim.Simulation;
+import dev.grapevine.sim.internal.Rng;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -125,7 +125,7 @@ public final class SwimStudy {
             sim = run.simulation();
             random = Rng.generator(~seed);
             phases = new double[nodes];
-            sim.observe(this);
+            sim.onEvent(this);
         }
 
         /** Returns the number of periods from the crash to the first probe, rounded up. */

@@ -1,8 +1,10 @@
 package dev.grapevine.system.networks;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.Topic;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -28,25 +30,27 @@ final class MemberMain {
     private final AtomicInteger received = new AtomicInteger();
     private final Grapevine node;
     private final Duration startTime;
-    private final LwwMap map;
-    private final Topic topic;
+    private final LwwMap<byte[]> map;
+    private final Topic<byte[]> topic;
     private final Ring ring;
 
     private MemberMain(Grapevine.Builder builder) {
         long startNanos = System.nanoTime();
         node = builder.start(starting -> {
-            starting.rpc().onRequest("echo", request -> request.respond(request.bytes()));
-            starting.onQuery(query -> query.respond("here"));
-            starting.topic("topic").subscribe(message -> received.incrementAndGet());
+            starting.rpc()
+                    .method("echo", Codec.BYTES, Codec.BYTES)
+                    .onRequest(request -> request.respond(request.value()));
+            starting.query("who", Codec.STRING, Codec.STRING).onRequest(query -> query.respond("here"));
+            starting.topic("topic", Codec.BYTES).onMessage(message -> received.incrementAndGet());
             starting.onMember(change -> {
                 if (change.kind() == MembershipEvent.Kind.FAILED)
                     declaredFailed.add(change.member().name());
             });
         });
         startTime = Duration.ofNanos(System.nanoTime() - startNanos);
-        map = node.state().lwwMap("map");
-        topic = node.topic("topic");
-        ring = node.ring("ring").quorum(3);
+        map = node.state().lwwMap("map", Codec.BYTES);
+        topic = node.topic("topic", Codec.BYTES);
+        ring = node.ring("ring", RingOptions.exclusive(3));
     }
 
     /** Takes the node's name. The system properties {@code seeds}, {@code advertise} and {@code transport} configure it. */
@@ -83,11 +87,17 @@ final class MemberMain {
             case "received" -> received.get();
             case "request" ->
                 node.rpc()
-                        .request(words[1], "echo", bytes(Integer.parseInt(words[2])), LIMIT)
+                        .method("echo", Codec.BYTES, Codec.BYTES)
+                        .request(words[1], bytes(Integer.parseInt(words[2])), LIMIT)
                         .join()
-                        .bytes()
+                        .value()
                         .length;
-            case "query" -> node.query("who").send().join().responses().size();
+            case "query" ->
+                node.query("who", Codec.STRING, Codec.STRING)
+                        .send("")
+                        .join()
+                        .responses()
+                        .size();
             case "owned" ->
                 IntStream.range(0, RING_KEYS)
                         .filter(key -> ring.owns("key" + key))

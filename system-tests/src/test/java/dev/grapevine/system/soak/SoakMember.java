@@ -1,10 +1,13 @@
 package dev.grapevine.system.soak;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.RpcException;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.examples.Scheduler;
 import dev.grapevine.membership.Member;
@@ -43,6 +46,7 @@ public final class SoakMember {
     private final Path lines;
     private final Grapevine node;
     private final Scheduler scheduler;
+    private final int clusterSize;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(3);
     private int published;
     private int requests;
@@ -60,6 +64,7 @@ public final class SoakMember {
                 .dataDirectory(directory)
                 .tags(Map.of("role", "soak"))
                 .start(this::listen);
+        this.clusterSize = clusterSize;
         this.scheduler = new Scheduler(node, clusterSize);
     }
 
@@ -68,15 +73,20 @@ public final class SoakMember {
         new SoakMember(args[0], args[1], args[2], Path.of(args[3]), Path.of(args[4]), Integer.parseInt(args[5])).run();
     }
 
-    private static Topic topic(Grapevine from) {
-        return from.topic("events").withGuarantee(Guarantee.FIFO).withRetention(Duration.ofMinutes(10));
+    private static Topic<String> topic(Grapevine from) {
+        return from.topic(
+                "events",
+                Codec.STRING,
+                TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO).withRetention(Duration.ofMinutes(10)));
     }
 
     private void listen(Grapevine starting) {
-        topic(starting).subscribe(message -> write("received " + message.asString()));
+        topic(starting).onMessage(message -> write("received " + message.value()));
         topic(starting).onLost(loss -> write("lost " + loss));
-        starting.rpc().onRequest("echo", request -> request.respond(request.asString()));
-        starting.onQuery("load", request -> request.respond(name));
+        starting.rpc()
+                .method("echo", Codec.STRING, Codec.STRING)
+                .onRequest(request -> request.respond(request.value()));
+        starting.query("load", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(name));
         starting.onMember(change -> {
             if (change.kind() == Kind.FAILED) write("failure " + change.member().name() + " " + change.evidence());
         });
@@ -103,7 +113,7 @@ public final class SoakMember {
         every(10, this::publishAndWrite);
         every(10, this::sendRequests);
         every(10, this::report);
-        Ring leases = node.ring("scheduler"); // which has a quorum
+        Ring leases = node.ring("scheduler", RingOptions.exclusive(clusterSize)); // the scheduler's
         Executors.newSingleThreadScheduledExecutor()
                 .scheduleWithFixedDelay(() -> sampleLeases(leases), 0, 200, TimeUnit.MILLISECONDS);
         Thread.sleep(Long.MAX_VALUE);
@@ -136,15 +146,15 @@ public final class SoakMember {
         write("publishing " + text);
         topic(node).publish(text).join();
         write("adding " + text);
-        var members = node.state().set("members");
+        var members = node.state().set("members", Codec.STRING);
         CompletableFuture.allOf(
                         node.state().counter("published").add(1),
-                        node.state().lwwMap("published").put(name, text),
+                        node.state().lwwMap("published", Codec.STRING).put(name, text),
                         node.state()
-                                .lwwMap("mode")
+                                .lwwMap("mode", Codec.STRING)
                                 .put("k" + ThreadLocalRandom.current().nextInt(50), text),
                         published % 2 == 1 ? members.add(processId) : members.remove(processId),
-                        node.state().nodeState().put("number", text))
+                        node.state().nodeState(Codec.STRING).put("number", text))
                 .join();
         node.state().flush().join();
         write("added " + text);
@@ -170,15 +180,22 @@ public final class SoakMember {
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         String payload = processId + " " + ++requests;
         try {
-            boolean isCorrect =
-                    node.rpc().request(other, "echo", payload).join().asString().equals(payload);
+            boolean isCorrect = node.rpc()
+                    .method("echo", Codec.STRING, Codec.STRING)
+                    .request(other, payload)
+                    .join()
+                    .value()
+                    .equals(payload);
             write(isCorrect ? "response " + other : "wrong-response " + other);
         } catch (CompletionException e) {
             if (!(e.getCause() instanceof RpcException error)) throw e;
             write("no-response " + other + " " + error.reason());
         }
         if (requests % 6 != 0) return;
-        var result = node.query("load").tag("role", "soak").send().join();
+        var result = node.query("load", Codec.STRING, Codec.STRING)
+                .tag("role", "soak")
+                .send("")
+                .join();
         write("query " + result.targets() + " " + result.responses().size());
     }
 
@@ -194,8 +211,9 @@ public final class SoakMember {
                 ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis());
         write("cost " + cost);
         Map<String, String> latest = new TreeMap<>();
-        for (String key : node.state().lwwMap("published").keys())
-            latest.put(key, node.state().lwwMap("published").getString(key).orElse(""));
+        for (String key : node.state().lwwMap("published", Codec.STRING).keys())
+            latest.put(
+                    key, node.state().lwwMap("published", Codec.STRING).get(key).orElse(""));
         write("state digest=" + Long.toHexString(node.state().status().digest()) + " members=" + node.liveMembers()
                 + " counter=" + node.state().counter("published").value() + " " + latest);
     }

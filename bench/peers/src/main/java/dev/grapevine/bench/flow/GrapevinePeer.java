@@ -2,9 +2,11 @@ package dev.grapevine.bench.flow;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -15,8 +17,8 @@ final class GrapevinePeer implements Peer {
     private static final int FIRST_PORT = 17_700;
 
     private final Grapevine node;
-    private final Topic topic;
-    private final LwwMap map;
+    private final Topic<byte[]> topic;
+    private final LwwMap<byte[]> map;
     private final boolean awaitsPublish;
     private final PendingWrites writes = new PendingWrites();
     private final AtomicLong suspicions = new AtomicLong();
@@ -34,8 +36,8 @@ final class GrapevinePeer implements Peer {
                 default -> {}
             }
         });
-        topic = node.topic("flow").withGuarantee(Guarantee.FIFO);
-        map = node.state().lwwMap("flow");
+        topic = node.topic("flow", Codec.BYTES, TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO));
+        map = node.state().lwwMap("flow", Codec.BYTES);
     }
 
     @Override
@@ -55,7 +57,7 @@ final class GrapevinePeer implements Peer {
 
     @Override
     public void subscribe(Listener listener) {
-        topic.subscribe(message -> listener.arrived(message.bytes(), 0));
+        topic.onMessage(message -> listener.arrived(message.value(), 0));
     }
 
     @Override

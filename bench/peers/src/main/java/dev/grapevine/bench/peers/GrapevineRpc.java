@@ -1,5 +1,6 @@
 package dev.grapevine.bench.peers;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ final class GrapevineRpc implements RpcCluster {
                     ? Grapevine.start("member-0")
                     : Grapevine.start(
                             "member-" + i, "127.0.0.1:" + nodes.getFirst().port());
-            node.rpc().onRequest("echo", request -> request.respond(request.bytes()));
+            node.rpc().method("echo", Codec.BYTES, Codec.BYTES).onRequest(request -> request.respond(request.value()));
             nodes.add(node);
         }
         for (Grapevine node : nodes) node.awaitMembers(members, Duration.ofSeconds(60));
@@ -25,9 +26,10 @@ final class GrapevineRpc implements RpcCluster {
     public byte[] request(int from, int to, byte[] payload) {
         return nodes.get(from)
                 .rpc()
-                .request("member-" + to, "echo", payload)
+                .method("echo", Codec.BYTES, Codec.BYTES)
+                .request("member-" + to, payload)
                 .join()
-                .bytes();
+                .value();
     }
 
     @Override

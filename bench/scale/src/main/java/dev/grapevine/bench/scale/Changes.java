@@ -30,7 +30,7 @@ final class Changes {
         fleet.onStop(health::forget);
         fleet.onStop(topic::forget);
         if (fleet.workload().has(Part.SERVICES))
-            fleet.onEachProcess((node, member) -> node.services().listen(name -> onService(node, member, name)));
+            fleet.onEachProcess((node, member) -> node.services().onChange(name -> onService(node, member, name)));
     }
 
     /** Schedules health changes, map writes and messages for this long. */

@@ -131,13 +131,12 @@ final class Convergence {
     private boolean hasSameMap(int member) {
         return IntStream.range(0, Workload.MAP_KEYS)
                 .mapToObj(i -> "key-" + i)
-                .allMatch(key ->
-                        fleet.map(member).getString(key).equals(fleet.map(0).getString(key)));
+                .allMatch(key -> fleet.map(member).get(key).equals(fleet.map(0).get(key)));
     }
 
     private boolean hasStableRing(int member) {
         Ring ring = fleet.ring(member);
-        return ring.isStable() && ring.size() == fleet.size();
+        return ring.isStable() && ring.size().orElse(0) == fleet.size();
     }
 
     private boolean agreesOnOwners(int member) {

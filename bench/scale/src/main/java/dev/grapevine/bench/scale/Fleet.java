@@ -1,8 +1,10 @@
 package dev.grapevine.bench.scale;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
@@ -42,7 +44,7 @@ final class Fleet implements AutoCloseable {
             return hasPartialView ? builder.partialView() : builder;
         });
         cluster.deploy(this::start);
-        cluster.simulation().observe(new HeapGuard());
+        cluster.simulation().onEvent(new HeapGuard());
         while (cluster.size() < size) {
             HeapGuard.check();
             cluster.add();
@@ -69,7 +71,6 @@ final class Fleet implements AutoCloseable {
             for (int i = 0; i < Workload.SERVICES_PER_MEMBER; i++)
                 node.services().register(service(member, i));
         if (workload.has(Part.RING)) {
-            if (workload.quorum()) ring(member).quorum(size());
             ring(member).onAssigned(keys -> {});
             ring(member).onRevoked(keys -> {});
         }
@@ -127,15 +128,15 @@ final class Fleet implements AutoCloseable {
     }
 
     Ring ring(int member) {
-        return node(member).ring("jobs");
+        return node(member).ring("jobs", workload.quorum() ? RingOptions.exclusive(size()) : RingOptions.DEFAULT);
     }
 
-    Topic topic(int member) {
-        return node(member).topic("events");
+    Topic<byte[]> topic(int member) {
+        return node(member).topic("events", Codec.BYTES);
     }
 
-    LwwMap map(int member) {
-        return node(member).state().lwwMap("config");
+    LwwMap<String> map(int member) {
+        return node(member).state().lwwMap("config", Codec.STRING);
     }
 
     /** Returns a few members that stand for all: a seed, one in the middle, and the last. */

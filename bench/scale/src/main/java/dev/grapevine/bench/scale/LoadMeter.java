@@ -34,7 +34,7 @@ final class LoadMeter implements Observer {
         byMember = new long[fleet.size()];
         for (int member = 0; member < fleet.size(); member++)
             zoneByAddress.put(fleet.node(member).address().withPort(0), Fleet.zoneOf(member));
-        fleet.cluster().simulation().observe(this);
+        fleet.cluster().simulation().onEvent(this);
         fleet.onStop(member -> {
             if (isCounting) addProtocols(member, 1);
         });

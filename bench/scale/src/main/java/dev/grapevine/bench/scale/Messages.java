@@ -16,8 +16,8 @@ final class Messages {
     Messages(Fleet fleet) {
         this.fleet = fleet;
         if (!fleet.workload().has(Workload.Part.TOPIC)) return;
-        fleet.onEachProcess((node, member) -> fleet.topic(member).subscribe(message -> {
-            int number = ByteBuffer.wrap(message.bytes()).getInt(Long.BYTES);
+        fleet.onEachProcess((node, member) -> fleet.topic(member).onMessage(message -> {
+            int number = ByteBuffer.wrap(message.value()).getInt(Long.BYTES);
             published.get(number).reached(member);
         }));
     }

@@ -2,6 +2,7 @@ package dev.grapevine.examples.dynamo;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Response;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.jackson.JacksonCodec;
 import java.io.UncheckedIOException;
@@ -51,14 +52,14 @@ final class Peers {
         merge = node.rpc().method("dynamo.merge", MERGES, Codec.STRING);
         compare = node.rpc().method("dynamo.compare", HASHES, PATHS);
 
-        ping.onRequest(nothing -> "");
-        read.onRequest(replica::read);
-        write.onRequest(request -> onWrite(replica, request));
+        ping.onRequest(request -> request.respond(""));
+        read.onRequest(request -> request.respond(replica.read(request.value())));
+        write.onRequest(request -> request.respond(onWrite(replica, request.value())));
         merge.onRequest(request -> {
-            replica.merge(request.key(), request.versions());
-            return ""; // the acknowledgement, which therefore follows the write to disk
+            replica.merge(request.value().key(), request.value().versions());
+            request.respond(""); // the acknowledgement, which therefore follows the write to disk
         });
-        compare.onRequest(replica::differences);
+        compare.onRequest(request -> request.respond(replica.differences(request.value())));
     }
 
     private static Written onWrite(Replica replica, Write request) {
@@ -79,20 +80,20 @@ final class Peers {
     }
 
     CompletableFuture<DottedVersionVectorSet> read(String node, String key) {
-        return read.request(node, key, TIMEOUT);
+        return read.request(node, key, TIMEOUT).thenApply(Response::value);
     }
 
     CompletableFuture<Written> write(String node, String key, VersionVector context, Value value) {
-        return write.request(node, new Write(key, context, value), TIMEOUT);
+        return write.request(node, new Write(key, context, value), TIMEOUT).thenApply(Response::value);
     }
 
     CompletableFuture<String> merge(String node, String key, DottedVersionVectorSet versions) {
-        return merge.request(node, new Merge(key, versions), TIMEOUT);
+        return merge.request(node, new Merge(key, versions), TIMEOUT).thenApply(Response::value);
     }
 
     /** Returns the paths of the Merkle tree at which the node has other hashes than these. */
     CompletableFuture<List<String>> compare(String node, Map<String, String> hashes) {
-        return compare.request(node, hashes, TIMEOUT);
+        return compare.request(node, hashes, TIMEOUT).thenApply(Response::value);
     }
 
     /** Returns the message of a failed request. */

@@ -1,13 +1,14 @@
 package dev.grapevine.bitcoin.node;
 
+import dev.grapevine.Subscription;
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinSettings;
 import dev.grapevine.bitcoin.BitcoinStatus;
-import dev.grapevine.bitcoin.NetworkReport;
-import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.Hash;
 import dev.grapevine.bitcoin.Network;
+import dev.grapevine.bitcoin.NetworkReport;
+import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
@@ -86,8 +87,9 @@ public final class BitcoinNode implements AutoCloseable {
     }
 
     /** Adds a listener for all future events. */
-    public void onEvent(Consumer<? super BitcoinEvent> listener) {
+    public Subscription onEvent(Consumer<? super BitcoinEvent> listener) {
         listeners.add(listener);
+        return () -> listeners.remove(listener);
     }
 
     private void onEvent(Event event) {

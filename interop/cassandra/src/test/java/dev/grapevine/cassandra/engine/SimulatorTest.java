@@ -36,7 +36,7 @@ class SimulatorTest {
 
     private void start(int members) {
         sim.network().link(Link.LAN);
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
                 if (effect instanceof Effect.Publish(CassandraEvent event))
@@ -150,7 +150,7 @@ class SimulatorTest {
         start(25);
         sim.runFor(Duration.ofSeconds(10));
         Host observer = observe(false);
-        sim.observe(new Observer() {
+        sim.onEvent(new Observer() {
             @Override
             public void handling(long atNanos, Host host, Input input) {
                 if (host == observer && input instanceof Input.StreamBytes(long stream, ByteBuffer bytes))

@@ -1,13 +1,14 @@
 package dev.grapevine.redis.node;
 
+import dev.grapevine.Subscription;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
+import dev.grapevine.redis.RedisEvent;
+import dev.grapevine.redis.RedisMember;
 import dev.grapevine.redis.engine.ConfigChanged;
 import dev.grapevine.redis.engine.RedisCommand;
-import dev.grapevine.redis.RedisEvent;
 import dev.grapevine.redis.engine.RedisMachine;
-import dev.grapevine.redis.RedisMember;
 import dev.grapevine.redis.engine.RedisSettings;
 import dev.grapevine.redis.engine.SeedChecked;
 import dev.grapevine.redis.engine.Slots;
@@ -170,17 +171,22 @@ public final class RedisNode implements AutoCloseable {
     }
 
     /** Adds a listener for cluster events. */
-    public void onEvent(Consumer<RedisEvent.ClusterEvent> listener) {
-        listeners.add(event -> {
+    public Subscription onEvent(Consumer<RedisEvent.ClusterEvent> listener) {
+        return addListener(event -> {
             if (event instanceof RedisEvent.ClusterEvent clusterEvent) listener.accept(clusterEvent);
         });
     }
 
     /** Adds a listener for messages published on any node. Messages over 1 MiB are skipped. */
-    public void onPublished(Consumer<RedisEvent.Published> listener) {
-        listeners.add(event -> {
+    public Subscription onPublished(Consumer<RedisEvent.Published> listener) {
+        return addListener(event -> {
             if (event instanceof RedisEvent.Published published) listener.accept(published);
         });
+    }
+
+    private Subscription addListener(Consumer<RedisEvent> listener) {
+        listeners.add(listener);
+        return () -> listeners.remove(listener);
     }
 
     /**

@@ -94,7 +94,7 @@ public final class RedisNodeBuilder {
     }
 
     /** Adds a listener that receives all events from startup on. */
-    public RedisNodeBuilder listener(Consumer<? super RedisEvent> listener) {
+    public RedisNodeBuilder onEvent(Consumer<? super RedisEvent> listener) {
         listeners.add(listener);
         return this;
     }

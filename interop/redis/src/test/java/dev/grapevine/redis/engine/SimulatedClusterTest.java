@@ -3,7 +3,6 @@ package dev.grapevine.redis.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Event;
-import dev.grapevine.redis.RedisEvent;
 import dev.grapevine.redis.RedisEvent.ClusterEvent;
 import dev.grapevine.redis.RedisEvent.Kind;
 import dev.grapevine.redis.bus.Flags;
@@ -63,7 +62,7 @@ class SimulatedClusterTest {
             sim = Simulation.of(seed);
             for (int i = 0; i < MEMBERS; i++) members.add(sim.add(new Node(false, new ArrayList<>())));
             observer = sim.add(new Node(true, seen));
-            sim.observe(new Observer() {
+            sim.onEvent(new Observer() {
                 @Override
                 public void handled(long atNanos, Host host) {
                     if (host.isRunning()) noSlotHasTwoOwnersInOneEpoch(host);

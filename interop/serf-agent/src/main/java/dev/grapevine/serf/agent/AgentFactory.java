@@ -3,11 +3,11 @@ package dev.grapevine.serf.agent;
 import dev.grapevine.core.Address;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfSettings;
-import dev.grapevine.serf.types.Timings;
-import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.node.KeyringFile;
 import dev.grapevine.serf.node.SerfNode;
 import dev.grapevine.serf.node.SerfNodeBuilder;
+import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.Timings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -181,7 +181,7 @@ final class AgentFactory {
                 .bind(prepared.bind())
                 .tags(tags)
                 .onWarning(text -> log.warn("serf: " + text))
-                .listener(event -> SerfAgent.onEvent(event, log, handlers))
+                .onEvent(event -> SerfAgent.onEvent(event, log, handlers))
                 .settings(settings -> configure(settings, prepared.timings()));
         if (prepared.advertise() != null) builder.advertise(prepared.advertise());
         if (keyBytes != 0) builder.keys(List.of(prepared.key()));

@@ -1,5 +1,6 @@
 package dev.grapevine.serf.node;
 
+import dev.grapevine.Subscription;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
@@ -7,7 +8,6 @@ import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
-import dev.grapevine.serf.adapter.MembershipEventAdapter;
 import dev.grapevine.serf.QueryKey;
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfEvent;
@@ -15,8 +15,9 @@ import dev.grapevine.serf.SerfMachine;
 import dev.grapevine.serf.SerfMember;
 import dev.grapevine.serf.SerfSettings;
 import dev.grapevine.serf.SerfStats;
-import dev.grapevine.serf.types.NodeAddress;
+import dev.grapevine.serf.adapter.MembershipEventAdapter;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -173,12 +174,12 @@ public final class SerfNode implements AutoCloseable {
     }
 
     /** Adds a listener for all events. Closing the result removes it. */
-    public Registration onEvent(Consumer<? super SerfEvent> listener) {
+    public Subscription onEvent(Consumer<? super SerfEvent> listener) {
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }
 
-    public Registration onMembersChanged(Consumer<SerfEvent.MembersChanged> listener) {
+    public Subscription onMembersChanged(Consumer<SerfEvent.MembersChanged> listener) {
         return onEvent(event -> {
             if (event instanceof SerfEvent.MembersChanged changed) listener.accept(changed);
         });
@@ -188,7 +189,7 @@ public final class SerfNode implements AutoCloseable {
      * Adds a listener for member changes as Grapevine {@link MembershipEvent}s with evidence, so that an application
      * can treat Serf and Grapevine clusters alike.
      */
-    public Registration onMembership(Consumer<? super MembershipEvent> listener) {
+    public Subscription onMembership(Consumer<? super MembershipEvent> listener) {
         membershipListeners.add(listener);
         return () -> membershipListeners.remove(listener);
     }
@@ -201,7 +202,7 @@ public final class SerfNode implements AutoCloseable {
     }
 
     /** Adds a listener for user events with the given name. */
-    public Registration onUserEvent(String expectedName, Consumer<SerfEvent.UserEventReceived> listener) {
+    public Subscription onUserEvent(String expectedName, Consumer<SerfEvent.UserEventReceived> listener) {
         return onEvent(event -> {
             if (event instanceof SerfEvent.UserEventReceived user && user.name().equals(expectedName))
                 listener.accept(user);
@@ -209,19 +210,13 @@ public final class SerfNode implements AutoCloseable {
     }
 
     /** Adds a handler for queries with the given name. If it returns null, no response is sent. */
-    public Registration onQuery(String expectedName, Function<SerfEvent.QueryReceived, @Nullable Bytes> handler) {
+    public Subscription onQuery(String expectedName, Function<SerfEvent.QueryReceived, @Nullable Bytes> handler) {
         return onEvent(event -> {
             if (!(event instanceof SerfEvent.QueryReceived query)
                     || !query.name().equals(expectedName)) return;
             Bytes response = handler.apply(query);
             if (response != null) host.post(new SerfCommand.Respond(query.key(), response));
         });
-    }
-
-    /** Removes a listener when it is closed. */
-    public interface Registration extends AutoCloseable {
-        @Override
-        void close();
     }
 
     /** Returns the time until a deadline from one of this node's events or results; negative if it has passed. */

@@ -7,8 +7,8 @@ import dev.grapevine.runtime.LocalAddress;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfSettings;
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.types.NodeAddress;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.file.Path;
@@ -101,7 +101,7 @@ public final class SerfNodeBuilder {
     }
 
     /** Adds a listener that receives all events from startup on; see {@link SerfNode#onEvent}. */
-    public SerfNodeBuilder listener(Consumer<? super SerfEvent> listener) {
+    public SerfNodeBuilder onEvent(Consumer<? super SerfEvent> listener) {
         listeners.add(listener);
         return this;
     }

@@ -1,7 +1,7 @@
 package dev.grapevine.examples.spring.orders;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.TypedMap;
+import dev.grapevine.LwwMap;
 import dev.grapevine.examples.spring.shared.Order;
 import dev.grapevine.examples.spring.shared.Settings;
 import dev.grapevine.jackson.JacksonCodec;
@@ -19,7 +19,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 public class OrdersApplication {
     /** The orders by id. A replicated map stands in for the database that a real shop would keep them in. */
     @Bean
-    TypedMap<Order> orders(Grapevine node) {
+    LwwMap<Order> orders(Grapevine node) {
         return node.state().lwwMap("orders", JacksonCodec.of(Order.class));
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.examples.spring.orders;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.TypedMap;
+import dev.grapevine.LwwMap;
 import dev.grapevine.examples.spring.shared.Order;
 import dev.grapevine.examples.spring.shared.Settings;
 import java.util.List;
@@ -17,11 +17,11 @@ import org.springframework.web.server.ResponseStatusException;
 @RestController
 class OrdersController {
     private final Grapevine node;
-    private final TypedMap<Order> orders;
+    private final LwwMap<Order> orders;
     private final Prices prices;
     private final Settings settings;
 
-    OrdersController(Grapevine node, TypedMap<Order> orders, Prices prices, Settings settings) {
+    OrdersController(Grapevine node, LwwMap<Order> orders, Prices prices, Settings settings) {
         this.node = node;
         this.orders = orders;
         this.prices = prices;

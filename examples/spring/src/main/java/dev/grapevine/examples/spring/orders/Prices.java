@@ -2,7 +2,7 @@ package dev.grapevine.examples.spring.orders;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
-import dev.grapevine.TypedMap;
+import dev.grapevine.LwwMap;
 import dev.grapevine.WriteResult;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.annotation.CacheEvict;
@@ -12,7 +12,7 @@ import org.springframework.stereotype.Component;
 /** Prices behind a local cache. The starter makes {@code @CacheEvict} reach every instance. */
 @Component
 class Prices {
-    private final TypedMap<Long> table; // stands in for a database, which would be slow to read
+    private final LwwMap<Long> table; // stands in for a database, which would be slow to read
 
     Prices(Grapevine node) {
         table = node.state().lwwMap("prices", Codec.LONG);

@@ -1,9 +1,9 @@
 package dev.grapevine.examples.spring.orders;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
 import dev.grapevine.Ring;
-import dev.grapevine.TypedMap;
-import dev.grapevine.TypedTopic;
+import dev.grapevine.Topic;
 import dev.grapevine.examples.spring.shared.Order;
 import dev.grapevine.jackson.JacksonCodec;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -16,11 +16,11 @@ import org.springframework.stereotype.Component;
 @Component
 class Shipping {
     private final Grapevine node;
-    private final TypedMap<Order> orders;
+    private final LwwMap<Order> orders;
     private final Ring ring;
-    private final TypedTopic<Order> shipments;
+    private final Topic<Order> shipments;
 
-    Shipping(Grapevine node, TypedMap<Order> orders) {
+    Shipping(Grapevine node, LwwMap<Order> orders) {
         this.node = node;
         this.orders = orders;
         ring = node.ring("shipping"); // the storefront does not open it, and so gets no share

@@ -1,12 +1,12 @@
 package dev.grapevine.examples.spring.shared;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.TypedMap;
+import dev.grapevine.LwwMap;
 import dev.grapevine.jackson.JacksonCodec;
 
 /** The shop's settings. Every instance of both services has a replica, so reading is local. */
 public final class Settings {
-    private final TypedMap<Discount> discounts;
+    private final LwwMap<Discount> discounts;
 
     /** @param node created by the starter from the properties in {@code application.yaml} */
     public Settings(Grapevine node) {

@@ -1,0 +1,74 @@
+package dev.grapevine;
+
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rpc.RpcProtocol;
+import dev.grapevine.rpc.RpcStatus;
+import dev.grapevine.runtime.Driver;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** An RPC request that this node has received, and its one response. Thread-safe. */
+final class IncomingCall {
+    private static final int MAX_ERROR_CHARS = 10_000;
+
+    private final RequestReceived received;
+    private final Driver driver;
+    private final AtomicBoolean responded = new AtomicBoolean();
+
+    IncomingCall(RequestReceived received, Driver driver) {
+        this.received = received;
+        this.driver = driver;
+    }
+
+    String sender() {
+        return received.sender();
+    }
+
+    /** Returns the ring key; null if the request was addressed to this member by name. */
+    @Nullable
+    String key() {
+        return received.key().isEmpty() ? null : received.key();
+    }
+
+    byte[] copyOfPayload() {
+        return received.payload().clone();
+    }
+
+    /** See {@link Request#respond}. */
+    void respond(byte[] bytes) {
+        RpcProtocol.checkPayload("response", bytes);
+        if (!responded.compareAndSet(false, true))
+            throw new IllegalStateException("already responded to the request from " + sender());
+        send(RpcStatus.OK, bytes.clone());
+    }
+
+    boolean hasResponded() {
+        return responded.get();
+    }
+
+    void rejectNotOwner() {
+        responded.set(true);
+        send(RpcStatus.NOT_OWNER, received.key().getBytes(StandardCharsets.UTF_8));
+    }
+
+    void rejectBusy() {
+        responded.set(true);
+        send(RpcStatus.BUSY, new byte[0]);
+    }
+
+    void fail(Throwable error) {
+        if (!responded.compareAndSet(false, true)) return;
+        String message = error.toString();
+        send(
+                RpcStatus.FAILED,
+                message.substring(0, Math.min(message.length(), MAX_ERROR_CHARS))
+                        .getBytes(StandardCharsets.UTF_8));
+    }
+
+    // Fire and forget: the machine drops a response that is too late.
+    private void send(RpcStatus status, byte[] payload) {
+        driver.post(new RpcCommand.Respond(received, status, payload));
+    }
+}
