@@ -77,12 +77,12 @@ final class DirectoryDisk implements Disk {
         boolean lockExists = lock.verify();
         Path file = logFile;
         if (lockExists && (file == null || Objects.equals(identity(file), logFileIdentity))) return true;
-        logFile = null;
         if (!lockExists) {
             lock.close();
             lock = DirectoryLock.acquire(directory);
         }
         createPrivate(files);
+        logFile = null; // only now, or the next check would pass although nothing was repaired
         return false;
     }
 
