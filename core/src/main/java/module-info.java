@@ -13,6 +13,7 @@ module dev.grapevine.core {
             dev.grapevine.testkit,
             dev.grapevine.sim,
             dev.grapevine.serf,
+            dev.grapevine.redis,
             dev.grapevine.cassandra,
             dev.grapevine.bitcoin;
     exports dev.grapevine.coordinates.engine to

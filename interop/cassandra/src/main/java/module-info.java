@@ -2,7 +2,7 @@
 module dev.grapevine.cassandra {
     requires static transitive org.jspecify;
     requires transitive dev.grapevine.core;
-    requires dev.grapevine;
+    requires transitive dev.grapevine;
     requires org.lz4.java;
 
     exports dev.grapevine.cassandra;

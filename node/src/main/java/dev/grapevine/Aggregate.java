@@ -2,8 +2,10 @@ package dev.grapevine;
 
 import dev.grapevine.aggregate.AggregateCommand;
 import dev.grapevine.aggregate.AggregateCompleted;
+import dev.grapevine.aggregate.Aggregator;
 import dev.grapevine.core.AggregateResult;
 import dev.grapevine.runtime.Driver;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -22,6 +24,7 @@ public final class Aggregate {
     private final ListenerRegistry listeners;
 
     Aggregate(String name, Driver driver, ListenerRegistry listeners) {
+        Aggregator.checkName(name);
         this.name = name;
         this.driver = driver;
         this.listeners = listeners;
@@ -35,9 +38,10 @@ public final class Aggregate {
     /**
      * Sets this node's value. It is reflected in the second result from now at the latest.
      *
-     * @param value must be finite
+     * @param value finite, and at most 1e300 in magnitude
      */
     public CompletableFuture<Void> contribute(double value) {
+        Aggregator.checkValue(value);
         return driver.command(new AggregateCommand.Contribute(name, value)).thenAccept(result -> {});
     }
 
@@ -48,7 +52,7 @@ public final class Aggregate {
 
     /**
      * Returns the latest result. Until the first epoch completes, this is an intermediate result with {@code epoch} 1
-     * and few {@code cycles}. Fails with {@link dev.grapevine.core.RejectedException} if this node knows of no contribution.
+     * and few {@code cycles}. Fails with {@link RejectedException} if this node knows of no contribution.
      */
     public CompletableFuture<AggregateResult> read() {
         return driver.command(new AggregateCommand.Read(name), AggregateResult.class::cast);
@@ -56,6 +60,7 @@ public final class Aggregate {
 
     /** Adds a listener for the results, one per epoch. If it falls far behind, it skips to the latest. */
     public Subscription onResult(Consumer<? super AggregateResult> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listeners.addCoalescing(
                 Coalescing.newest(AggregateCompleted.class, completed -> name),
                 completed -> completed.result().name().equals(name),

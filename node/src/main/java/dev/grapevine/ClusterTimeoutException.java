@@ -7,7 +7,7 @@ import java.util.List;
  * A wait for the cluster timed out or was interrupted. The message describes the state at that time. What was waited
  * for is not undone and may still happen.
  */
-public final class ClusterTimeoutException extends RuntimeException {
+public final class ClusterTimeoutException extends GrapevineException {
     private static final long serialVersionUID = 2;
     private static final int MAX_NAMES_IN_MESSAGE = 20;
 
@@ -29,6 +29,12 @@ public final class ClusterTimeoutException extends RuntimeException {
      */
     public List<String> missing() {
         return List.of(missing);
+    }
+
+    /** Returns true: another wait may succeed. */
+    @Override
+    public boolean isRetryable() {
+        return true;
     }
 
     private static String describe(List<String> names) {

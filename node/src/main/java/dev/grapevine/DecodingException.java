@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A {@link Codec} rejected a value, typically one from another version of the application. The cause is the codec's
  * exception. The value is still stored and replicated; see {@link Grapevine#onDecodingFailure}.
  */
-public final class DecodingException extends RuntimeException {
+public final class DecodingException extends GrapevineException {
     private static final long serialVersionUID = 1;
 
     private final String collection;
@@ -40,5 +40,11 @@ public final class DecodingException extends RuntimeException {
      */
     public Optional<String> origin() {
         return Optional.ofNullable(origin);
+    }
+
+    /** Returns false: the codec would get the same bytes again. */
+    @Override
+    public boolean isRetryable() {
+        return false;
     }
 }

@@ -6,7 +6,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.GossipMode;
-import dev.grapevine.core.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -18,6 +18,7 @@ import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rumor.PublishRumor;
+import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
@@ -27,6 +28,7 @@ import dev.grapevine.topic.PublisherId;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.Wire;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -61,11 +63,15 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Thread-safe. Application code never runs on the event loop. Each listener has its own bounded queue and is called
- * in order, one event at a time; different listeners run concurrently. They may block and may call the node. Methods named {@code await...} block; methods that return a future do not. A future
- * fails with {@link RejectedException} if the node rejects the operation, and with {@link
- * java.util.concurrent.RejectedExecutionException} if the node is closed or its command queue is full. An oversized
- * name or payload fails it with {@link RejectedException} or {@link IllegalArgumentException}, unless the method
- * documents that it throws.
+ * in order, one event at a time; different listeners run concurrently. They may block and may call the node.
+ * Methods named {@code await...} block; methods that return a future do not.
+ *
+ * <p><b>Errors.</b> One rule holds for this class and everything that it returns. An argument that is wrong whatever the
+ * state of the cluster (an empty or oversized name, an oversized key, payload or tags, a malformed seed, a negative
+ * duration, a value that the codec cannot encode) throws {@link IllegalArgumentException}, or {@link
+ * NullPointerException} for null, from the call, and changes nothing. Everything that depends on the state of the node or
+ * the cluster is a {@link GrapevineException}, which fails the future if the method returns one and is thrown otherwise.
+ * A closed node rejects what needs the cluster with {@link RejectionReason#CLOSED}; its last state can still be read.
  *
  * <p>The node's threads are daemon threads and do not keep the JVM alive. Call {@link #close}, for example from a
  * shutdown hook, to leave the cluster gracefully.
@@ -219,6 +225,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** Returns the member with this name; empty if it is unknown. */
     public Optional<Member> member(String name) {
+        Objects.requireNonNull(name, "name must not be null");
         Snapshot cached = snapshot;
         return Optional.ofNullable(
                 cached.version() == router.version()
@@ -285,8 +292,11 @@ public final class Grapevine implements AutoCloseable {
     }
 
     private boolean waitFor(BooleanSupplier condition, Duration timeout) {
+        Duration wait = Duration.ofNanos(Waits.toNanos(timeout));
         try {
-            return driver.await(condition, timeout);
+            if (driver.await(condition, wait)) return true;
+            if (driver.closed().isDone()) throw new RejectedException(RejectionReason.CLOSED, name + " is closed");
+            return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ClusterTimeoutException(name + " was interrupted while waiting for members");
@@ -310,8 +320,9 @@ public final class Grapevine implements AutoCloseable {
      * @param timeout after which the future fails with a {@link ClusterTimeoutException}; the sync itself continues
      */
     public CompletableFuture<Void> initialSync(Duration timeout) {
+        long timeoutNanos = Waits.toNanos(timeout);
         joinSeeds(); // otherwise a node that is still starting would wait for seeds that it has not contacted
-        return driver.command(new SyncCommand.Await(TimeUnit.NANOSECONDS.convert(timeout)))
+        return driver.command(new SyncCommand.Await(timeoutNanos))
                 .thenAccept(result -> Waits.throwIfTimedOut(
                         result, "the initial sync of " + name + discovery.problemsInParentheses(), timeout));
     }
@@ -330,6 +341,7 @@ public final class Grapevine implements AutoCloseable {
      * @return completes once this node has accepted the rumor
      */
     public CompletableFuture<Void> gossip(byte[] payload) {
+        RumorProtocol.checkPayload(payload);
         return driver.command(new PublishRumor(payload.clone())).thenAccept(id -> {});
     }
 
@@ -358,6 +370,7 @@ public final class Grapevine implements AutoCloseable {
      * @return empty if the member is unknown
      */
     public List<Evidence> why(String member) {
+        Objects.requireNonNull(member, "member must not be null");
         return driver.read(() -> List.copyOf(machine.membership().why(member)));
     }
 
@@ -379,6 +392,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** Adds a listener for all protocol events. Intended for tools: most event types are not public API. */
     public Subscription onEvent(Consumer<? super Event> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listeners.add("all events", event -> !(event instanceof ListenerRegistry.InternalEvent), listener);
     }
 
@@ -389,6 +403,8 @@ public final class Grapevine implements AutoCloseable {
 
     /** Like {@link #onRumor(Consumer)}; {@code onLost} gets the number of rumors that its full queue dropped. */
     public Subscription onRumor(Consumer<? super Rumor> listener, LongConsumer onLost) {
+        Objects.requireNonNull(listener, "listener must not be null");
+        Objects.requireNonNull(onLost, "onLost must not be null");
         return listeners.add(
                 dev.grapevine.rumor.Rumor.class,
                 rumor -> true,
@@ -402,19 +418,19 @@ public final class Grapevine implements AutoCloseable {
      * behind, it gets the latest change of each member, whose {@code before} is what it last saw.
      */
     public Subscription onMember(Consumer<? super MemberChanged> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listeners.addCoalescing(Coalescing.MEMBERS, change -> true, listener);
     }
 
     /**
      * Adds seeds, in the format of {@link Builder#seeds}. The node retries them indefinitely.
      *
-     * @return fails with {@link IllegalArgumentException} if a seed is malformed; the valid seeds are still used
+     * @throws IllegalArgumentException if a seed is malformed; none is added then
      */
     public CompletableFuture<Void> join(String... seeds) {
-        List<String> valid = new ArrayList<>();
-        IllegalArgumentException malformed = SeedParser.parseAll(seeds, valid);
-        CompletableFuture<Void> joined = execute(new MemberCommand.Join(valid));
-        return malformed == null ? joined : CompletableFuture.failedFuture(malformed);
+        List<String> parsed = new ArrayList<>();
+        for (String seed : seeds) parsed.addAll(SeedParser.parse(seed));
+        return execute(new MemberCommand.Join(parsed));
     }
 
     /**
@@ -429,7 +445,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** Changes this node's advertised address, for example after a port mapping changed. */
     public CompletableFuture<Void> setAdvertised(Address address) {
-        return execute(new MemberCommand.SetAddress(address));
+        return execute(new MemberCommand.SetAddress(Objects.requireNonNull(address, "address must not be null")));
     }
 
     /** Returns the encryption keys, for rotating them without downtime. */
@@ -443,7 +459,7 @@ public final class Grapevine implements AutoCloseable {
      * sure that its process has ended: if it is only partitioned, a key can get a second owner.
      */
     public CompletableFuture<Void> forceLeave(String member) {
-        return execute(new MemberCommand.ForceLeave(member));
+        return execute(new MemberCommand.ForceLeave(checkMemberName(member)));
     }
 
     /**
@@ -474,7 +490,7 @@ public final class Grapevine implements AutoCloseable {
      * 1,024 topics forgets the options of those to which no {@link Topic} or listener refers any longer.
      *
      * @param name 1 to 128 bytes of UTF-8
-     * @throws IllegalStateException if this node has opened it with other options
+     * @throws RejectedException if this node has opened it with other options
      */
     public <T> Topic<T> topic(String name, Codec<T> codec, TopicOptions options) {
         Objects.requireNonNull(options, "options must not be null");
@@ -487,6 +503,7 @@ public final class Grapevine implements AutoCloseable {
      * application opens the topic with.
      */
     public <T> Subscription onMessage(String topic, Codec<T> codec, Consumer<? super Topic.Message<T>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         PublisherId id = OpenTopics.idOf(topic, TopicOptions.DEFAULT);
         CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", topic, decodingFailures);
         return new Topic<>(listeners, topics, id, TopicOptions.DEFAULT, checked).onMessage(listener);
@@ -497,6 +514,7 @@ public final class Grapevine implements AutoCloseable {
      * They are also counted in the metric {@code decoding_failures}, and logged at most every ten seconds.
      */
     public Subscription onDecodingFailure(Consumer<? super DecodingException> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return decodingFailures.listen(listener);
     }
 
@@ -519,14 +537,15 @@ public final class Grapevine implements AutoCloseable {
      * Returns the ring with this name, which shards keys across the members. The first call opens it, and from then on this
      * node takes part in it. To only send requests to its owners, use {@link RpcMethod#requestOwner} without opening it.
      *
-     * @throws IllegalStateException if this node has opened it with other options, if 64 rings are open, or with a {@link
+     * @throws RejectedException if this node has opened it with other options, if 64 rings are open, or with a {@link
      *     Builder#partialView}, since a ring needs the full member list
      */
     public Ring ring(String name, RingOptions options) {
         Objects.requireNonNull(options, "options must not be null");
         if (name.isEmpty()) throw new IllegalArgumentException("ring name must not be empty");
         if (machine.membership().hasPartialView())
-            throw new IllegalStateException("rings need the full member list and cannot be used with partialView");
+            throw new RejectedException(
+                    RejectionReason.UNSUPPORTED, "rings need the full member list and cannot be used with partialView");
         return rings.open(name, options);
     }
 
@@ -535,13 +554,14 @@ public final class Grapevine implements AutoCloseable {
      * piggybacked on probes. Fails with {@link RejectedException} if a member is unknown or has no coordinate.
      */
     public CompletableFuture<Duration> rtt(String from, String to) {
-        return driver.command(new CoordinateCommand.RoundTrip(from, to))
+        return driver.command(new CoordinateCommand.RoundTrip(checkMemberName(from), checkMemberName(to)))
                 .thenApply(nanos -> Duration.ofNanos((Long) nanos));
     }
 
     /** Asks a member for its Vivaldi network coordinate. Fails like {@link #rtt}. */
     public CompletableFuture<Coordinate> coordinate(String member) {
-        return driver.command(new CoordinateCommand.Locate(member)).thenApply(Coordinate.class::cast);
+        return driver.command(new CoordinateCommand.Locate(checkMemberName(member)))
+                .thenApply(Coordinate.class::cast);
     }
 
     /**
@@ -563,7 +583,7 @@ public final class Grapevine implements AutoCloseable {
      * Registers this node with JMX as {@code dev.grapevine:type=Node,name="..."} until it is closed. Requires the
      * {@code java.management} module.
      *
-     * @throws IllegalStateException if a node with this name is already registered in this JVM
+     * @throws RejectedException if a node with this name is already registered in this JVM
      */
     public void publishMBean() {
         resources.publishMBean(this);
@@ -597,6 +617,12 @@ public final class Grapevine implements AutoCloseable {
         return closing.get() || driver.closed().isDone();
     }
 
+    /** Returns the name, or throws {@link IllegalArgumentException} if no member can have it. */
+    static String checkMemberName(String name) {
+        Wire.checkName("member name", name, Member.MAX_NAME_BYTES);
+        return name;
+    }
+
     private CompletableFuture<Void> execute(Command command) {
         return driver.command(command).thenAccept(result -> {});
     }
@@ -608,6 +634,9 @@ public final class Grapevine implements AutoCloseable {
      *
      * <p>When called from a ring listener or a {@link RpcMethod#requestOwner} handler, it returns immediately and the node
      * closes in the background, because the hand-off waits for that code.
+     *
+     * @throws RejectedException with {@link RejectionReason#STORAGE} if the last changes could not be written; the node is
+     *     closed all the same
      */
     @Override
     public void close() {

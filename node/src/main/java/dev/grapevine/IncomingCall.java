@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rpc.RpcProtocol;
@@ -40,7 +41,7 @@ final class IncomingCall {
     void respond(byte[] bytes) {
         RpcProtocol.checkPayload("response", bytes);
         if (!responded.compareAndSet(false, true))
-            throw new IllegalStateException("already responded to the request from " + sender());
+            throw new RejectedException(RejectionReason.CONFLICT, "already responded to the request from " + sender());
         send(RpcStatus.OK, bytes.clone());
     }
 

@@ -102,7 +102,7 @@ public final class LwwMap<V> {
      */
     public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
         return replica.write(
-                () -> StateKey.shared(namespace, key), codec.encodeForStorage(key, value), null, true, timeToLive);
+                StateKey.shared(namespace, key), codec.encodeForStorage(key, value), null, true, timeToLive);
     }
 
     /**
@@ -112,7 +112,7 @@ public final class LwwMap<V> {
      * @return the last write, whose replication implies that of the others; fails if any of them does
      */
     public CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values) {
-        return replica.writeAll(codec.encodeForStorage(values), this::write);
+        return replica.writeAll(codec.encodeForStorage(values), key -> StateKey.shared(namespace, key), true);
     }
 
     /**
@@ -123,7 +123,7 @@ public final class LwwMap<V> {
     }
 
     private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {
-        return replica.write(() -> StateKey.shared(namespace, key), value, null, true);
+        return replica.write(StateKey.shared(namespace, key), value, null, true);
     }
 
     /**
@@ -131,17 +131,20 @@ public final class LwwMap<V> {
      * value that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
      */
     public Subscription onChange(Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listen(key -> true, listener);
     }
 
     /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
     public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         Objects.requireNonNull(prefix, "prefix must not be null");
         return listen(key -> key.startsWith(prefix), listener);
     }
 
     /** Like {@link #onChange(Consumer)}, for one key. */
     public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listen(key::equals, listener);
     }
 

@@ -144,7 +144,7 @@ public final class MultiValueMap<V> {
      * @return the last write, whose replication implies that of the others; fails if any of them does
      */
     public CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values) {
-        return replica.writeAll(codec.encodeForStorage(values), (key, bytes) -> write(key, bytes, null));
+        return replica.writeAll(codec.encodeForStorage(values), key -> StateKey.shared(namespace, key), false);
     }
 
     /** Deletes all siblings on the local replica. A concurrent write survives. */
@@ -158,13 +158,13 @@ public final class MultiValueMap<V> {
     }
 
     private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value, @Nullable VersionVector context) {
-        return replica.write(() -> StateKey.shared(namespace, key), value, context, false);
+        return replica.write(StateKey.shared(namespace, key), value, context, false);
     }
 
     private CompletableFuture<WriteResult> writeExpiring(
             String key, V value, @Nullable VersionVector context, Duration timeToLive) {
         return replica.write(
-                () -> StateKey.shared(namespace, key), codec.encodeForStorage(key, value), context, false, timeToLive);
+                StateKey.shared(namespace, key), codec.encodeForStorage(key, value), context, false, timeToLive);
     }
 
     /**
@@ -172,17 +172,20 @@ public final class MultiValueMap<V> {
      * key with a sibling that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
      */
     public Subscription onChange(Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listen(key -> true, listener);
     }
 
     /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
     public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         Objects.requireNonNull(prefix, "prefix must not be null");
         return listen(key -> key.startsWith(prefix), listener);
     }
 
     /** Like {@link #onChange(Consumer)}, for one key. */
     public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listen(key::equals, listener);
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectionReason;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Locale;
@@ -13,15 +14,17 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
     private final Grapevine node;
     private final ObjectName name;
 
-    /** @throws IllegalStateException if another node of this process has the same name */
+    /** @throws RejectedException if another node of this process has the same name */
     NodeBean(Grapevine node) {
         this.node = node;
         try {
             name = new ObjectName("dev.grapevine:type=Node,name=" + ObjectName.quote(node.name()));
             ManagementFactory.getPlatformMBeanServer().registerMBean(this, name);
         } catch (JMException e) {
-            throw new IllegalStateException(
-                    "cannot register the MBean of node " + node.name() + ": " + e.getMessage(), e);
+            throw new RejectedException(
+                    RejectionReason.CONFLICT,
+                    "cannot register the MBean of node " + node.name() + ": " + e.getMessage(),
+                    e);
         }
     }
 

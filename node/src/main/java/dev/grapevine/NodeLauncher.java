@@ -74,7 +74,7 @@ final class NodeLauncher {
     }
 
     private DriverSettings driverSettings() {
-        return DriverSettings.named(config.name)
+        return DriverSettings.named(config.name, RejectedException::new)
                 .maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS)
                 .maxBufferedBytes(MAX_BUFFERED_BYTES)
                 .readBytes(DriverSettings.MAX_READ_BYTES) // several batches, so that most need no reassembly

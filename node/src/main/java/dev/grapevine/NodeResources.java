@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.recorder.Recorder;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ final class NodeResources {
     private final @Nullable NodeStore store;
     private final @Nullable Recorder recorder;
     private @Nullable NodeBean bean; // guarded by this, like everything below
-    private @Nullable UncheckedIOException closeFailure;
+    private @Nullable RejectedException closeFailure;
     private boolean released;
 
     NodeResources(String name, @Nullable NodeStore store, @Nullable Recorder recorder) {
@@ -41,7 +42,7 @@ final class NodeResources {
         } catch (UncheckedIOException e) {
             LoggerFactory.getLogger(Grapevine.class)
                     .error("{} closed, but its last changes could not be persisted", name, e);
-            closeFailure = e;
+            closeFailure = new RejectedException(RejectionReason.STORAGE, String.valueOf(e.getMessage()), e.getCause());
         }
     }
 

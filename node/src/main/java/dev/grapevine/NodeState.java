@@ -112,7 +112,7 @@ public final class NodeState<V> {
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
     public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
-        return replica.write(() -> ownKey(key), codec.encodeForStorage(key, value), null, false, timeToLive);
+        return replica.write(ownKey(key), codec.encodeForStorage(key, value), null, false, timeToLive);
     }
 
     /**
@@ -122,7 +122,7 @@ public final class NodeState<V> {
      * @return the last write, whose replication implies that of the others; fails if any of them does
      */
     public CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values) {
-        return replica.writeAll(codec.encodeForStorage(values), this::write);
+        return replica.writeAll(codec.encodeForStorage(values), this::ownKey, false);
     }
 
     /** Deletes a key from this node's state. */
@@ -131,7 +131,7 @@ public final class NodeState<V> {
     }
 
     private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {
-        return replica.write(() -> ownKey(key), value, null, false);
+        return replica.write(ownKey(key), value, null, false);
     }
 
     private StateKey ownKey(String key) {
@@ -149,18 +149,21 @@ public final class NodeState<V> {
 
     /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
     public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         String start = stored(Objects.requireNonNull(prefix, "prefix must not be null"));
         return listen(key -> key.name().startsWith(start), listener);
     }
 
     /** Like {@link #onChange(Consumer)}, for one key on all nodes. */
     public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         String stored = stored(key);
         return listen(candidate -> candidate.name().equals(stored), listener);
     }
 
     /** Like {@link #onChange(Consumer)}, for one key on one node. */
     public Subscription onKeyChange(String owner, String key, Consumer<? super Change<V>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listen(StateKey.nodeState(owner, stored(key))::equals, listener);
     }
 

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +77,7 @@ public final class ORSet<E> {
     }
 
     private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {
-        return replica.write(() -> StateKey.shared(namespace, key), value, null, false);
+        return replica.write(StateKey.shared(namespace, key), value, null, false);
     }
 
     /**
@@ -84,6 +85,7 @@ public final class ORSet<E> {
      * cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
      */
     public Subscription onChange(Consumer<? super Change<E>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return replica.listen(namespace, key -> true, change -> {
             boolean present = change.after().hasValue();
             // Concurrent adds change the entry without changing the set.

@@ -1,6 +1,8 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.topic.PublisherId;
+import dev.grapevine.wire.Wire;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
@@ -31,6 +33,7 @@ final class OpenTopics {
 
     /** Returns the name and the options in the form that the machine takes. */
     static PublisherId idOf(String name, TopicOptions options) {
+        Wire.checkName("topic name", name, PublisherId.MAX_TOPIC_BYTES);
         return new PublisherId(
                 name, "-", 0, options.guarantee(), (int) options.retention().toMillis());
     }
@@ -38,7 +41,7 @@ final class OpenTopics {
     /**
      * Returns the topic's id. The topic stays open at least as long as that is reachable.
      *
-     * @throws IllegalStateException if it is open with other options
+     * @throws RejectedException if it is open with other options
      */
     PublisherId open(String name, TopicOptions options) {
         Opened opened = topics.get(name);
@@ -51,7 +54,8 @@ final class OpenTopics {
             if (topics.size() > ALWAYS_KEPT && next instanceof Opened gone) topics.remove(gone.name, gone);
         Opened opened = topics.get(name);
         if (opened != null && !opened.options.equals(options))
-            throw new IllegalStateException(
+            throw new RejectedException(
+                    RejectionReason.CONFLICT,
                     "cannot open topic " + name + " with " + options + ": it is open with " + opened.options);
         PublisherId id = opened == null ? null : opened.get();
         if (id == null) {

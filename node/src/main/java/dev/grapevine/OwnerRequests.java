@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.ring.RingMembers;
 import dev.grapevine.ring.Slots;
@@ -72,6 +73,16 @@ final class OwnerRequests {
         }
 
         CompletableFuture<Response<byte[]>> next() {
+            try {
+                return attempt();
+            } catch (RejectedException e) { // reading the member list needs room in the command queue
+                return retryOrFail(e, false);
+            }
+        }
+
+        private CompletableFuture<Response<byte[]>> attempt() {
+            if (driver.closed().isDone())
+                return retryOrFail(new RejectedException(RejectionReason.CLOSED, "the node is closed"), false);
             Ring open = rings.find(ring);
             String owner = (open == null ? Optional.<String>empty() : open.owner(key))
                     .or(this::listedCandidate)
@@ -114,7 +125,7 @@ final class OwnerRequests {
                     uncertain = failure;
                     yield retryOrFail(failure, true);
                 }
-                case FAILED, TIMED_OUT -> CompletableFuture.failedFuture(failure);
+                case FAILED, TIMED_OUT, ABORTED -> CompletableFuture.failedFuture(failure);
             };
         }
 
@@ -136,9 +147,7 @@ final class OwnerRequests {
             // The last error alone would claim that the request was not handled.
             RpcException earlier = uncertain;
             if (earlier != null && !earlier.equals(error)) earlier.addSuppressed(error);
-            CompletableFuture<Response<byte[]>> failed = driver.promise();
-            failed.completeExceptionally(earlier == null ? error : earlier);
-            return failed;
+            return driver.failed(earlier == null ? error : earlier);
         }
     }
 }

@@ -4,6 +4,7 @@ import dev.grapevine.state.CounterState;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent.Changed;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -20,6 +21,7 @@ public final class PNCounter {
 
     PNCounter(Replica replica, String name) {
         this.replica = replica;
+        Namespaces.counter(name); // validates it
         this.name = name;
     }
 
@@ -39,6 +41,7 @@ public final class PNCounter {
 
     /** Adds a listener for the value. Rapid changes may be coalesced. */
     public Subscription onChange(LongConsumer listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         AtomicLong last = new AtomicLong(value());
         String namespace = Namespaces.counter(name);
         Coalescing<Changed> all = Coalescing.newest(Changed.class, change -> namespace);

@@ -1,6 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.core.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.topic.Messages;
 import dev.grapevine.topic.PublisherId;
@@ -88,9 +88,11 @@ final class PublishBuffer {
             } else {
                 bytes += WAITING_OVERHEAD_BYTES;
                 if (!registry.reserve(topic.topic(), waitingBytes, bytes)) {
-                    result.completeExceptionally(new RejectedException("cannot publish to " + topic.topic()
-                            + ": the publish queue is full (" + waitingBytes
-                            + " bytes on this topic); wait until earlier messages are accepted"));
+                    result.completeExceptionally(new RejectedException(
+                            RejectionReason.OVERLOADED,
+                            "cannot publish to " + topic.topic()
+                                    + ": the publish queue is full (" + waitingBytes
+                                    + " bytes on this topic); wait until earlier messages are accepted"));
                     return result;
                 }
                 batch = large == null ? append(message, 0) : large;

@@ -67,13 +67,13 @@ public final class Query<Q, R> {
         }
 
         /**
-         * Sends a response of up to 1024 bytes. Fails with {@link dev.grapevine.core.RejectedException} if it is too large or past the
-         * deadline.
+         * Sends a response of up to 1024 bytes. Fails with {@link RejectedException} past the deadline, or if one was sent.
          *
-         * @throws IllegalArgumentException if the codec cannot encode it
+         * @throws IllegalArgumentException if it is larger, or the codec cannot encode it
          */
         public CompletableFuture<Void> respond(R response) {
             byte[] bytes = query.responses.encode(null, response).clone();
+            QueryProtocol.checkPayload("response", bytes.length);
             return query.driver
                     .command(new QueryCommand.Respond(received.sender(), received.id(), bytes))
                     .thenAccept(result -> {});
@@ -91,7 +91,8 @@ public final class Query<Q, R> {
     Query(Driver driver, ListenerRegistry listeners, String name, CheckedCodec<Q> requests, CheckedCodec<R> responses) {
         this.driver = driver;
         this.listeners = listeners;
-        this.name = Objects.requireNonNull(name, "name must not be null");
+        QueryProtocol.checkName(name);
+        this.name = name;
         this.requests = requests;
         this.responses = responses;
         this.tags = Map.of();
@@ -115,6 +116,8 @@ public final class Query<Q, R> {
 
     /** Like {@link #onRequest(Consumer)}; {@code onLost} gets the number of queries that its full queue dropped. */
     public Subscription onRequest(Consumer<? super Request<Q, R>> listener, LongConsumer onLost) {
+        Objects.requireNonNull(listener, "listener must not be null");
+        Objects.requireNonNull(onLost, "onLost must not be null");
         return listeners.add(
                 QueryReceived.class,
                 received -> received.name().equals(name),
@@ -123,20 +126,25 @@ public final class Query<Q, R> {
                 onLost);
     }
 
-    /** Returns a copy that is sent only to members whose tag {@code key} has this value. */
+    /**
+     * Returns a copy that is sent only to members whose tag {@code key} has this value. A query has up to 16
+     * tags, whose keys and values have up to 255 bytes.
+     */
     public Query<Q, R> tag(String key, String value) {
         Map<String, String> filter = new LinkedHashMap<>(tags);
         filter.put(key, value);
+        QueryProtocol.checkTags(filter);
         return new Query<>(this, filter, timeout);
     }
 
     /**
      * Returns a copy with a timeout of up to an hour; the default depends on the cluster size.
      *
-     * @throws IllegalArgumentException if it is not positive
+     * @throws IllegalArgumentException if it is not positive, or longer
      */
     public Query<Q, R> timeout(Duration timeout) {
         if (!timeout.isPositive()) throw new IllegalArgumentException("timeout must be positive: " + timeout);
+        QueryProtocol.checkTimeout(Waits.toNanos(timeout));
         return new Query<>(this, tags, timeout);
     }
 
@@ -144,12 +152,13 @@ public final class Query<Q, R> {
      * Sends the query.
      *
      * @param request up to 1024 bytes when encoded
-     * @return completes when all members have responded or the deadline has passed. Fails with {@link dev.grapevine.core.RejectedException}
-     *     if the query exceeds a limit or too many queries are in flight
-     * @throws IllegalArgumentException if the codec cannot encode the request
+     * @return completes when all members have responded or the deadline has passed. Fails with {@link RejectedException}
+     *     if too many queries are in flight
+     * @throws IllegalArgumentException if the request is larger, or the codec cannot encode it
      */
     public CompletableFuture<Result<R>> send(Q request) {
         byte[] payload = requests.encode(null, request).clone();
+        QueryProtocol.checkPayload("query", payload.length);
         return driver.command(new QueryCommand.Start(name, payload, tags, timeout.toNanos()))
                 .thenApply(reply -> decode((QueryProtocol.Result) reply));
     }

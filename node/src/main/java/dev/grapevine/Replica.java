@@ -9,17 +9,17 @@ import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StateStore;
 import dev.grapevine.state.VersionVector;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,18 +63,17 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
     /**
      * Writes a value, or deletes it if {@code value} is null.
      *
-     * @param key creates the key; throws if it is too long
      * @param context the causal context that the write supersedes; null for everything on this replica
      * @param lww whether conflicts are resolved by LWW
      */
     CompletableFuture<WriteResult> write(
-            Supplier<StateKey> key, byte @Nullable [] value, @Nullable VersionVector context, boolean lww) {
+            StateKey key, byte @Nullable [] value, @Nullable VersionVector context, boolean lww) {
         return write(key, value, context, lww, 0);
     }
 
     /** Writes a value that expires; throws {@link IllegalArgumentException} if the time is out of range. */
     CompletableFuture<WriteResult> write(
-            Supplier<StateKey> key, byte[] value, @Nullable VersionVector context, boolean lww, Duration timeToLive) {
+            StateKey key, byte[] value, @Nullable VersionVector context, boolean lww, Duration timeToLive) {
         Objects.requireNonNull(value, "value must not be null");
         Objects.requireNonNull(timeToLive, "timeToLive must not be null");
         if (!timeToLive.isPositive()
@@ -84,31 +83,30 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
     }
 
     private CompletableFuture<WriteResult> write(
-            Supplier<StateKey> key,
+            StateKey key,
             byte @Nullable [] value,
             @Nullable VersionVector context,
             boolean lww,
             long timeToLiveMillis) {
         byte[] copy = value == null ? null : value.clone();
-        try {
-            return update(new StateCommand.Write(
-                    key.get(), copy, context == null ? null : context.bytes(), lww, timeToLiveMillis));
-        } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        return update(
+                new StateCommand.Write(key, copy, context == null ? null : context.bytes(), lww, timeToLiveMillis));
     }
 
-    /** Writes all values, and returns the last write once all have succeeded. */
-    CompletableFuture<WriteResult> writeAll(
-            Map<String, byte[]> values, BiFunction<String, byte[], CompletableFuture<WriteResult>> put) {
+    /** Writes all values, or none if one is invalid, and returns the last write once all have succeeded. */
+    CompletableFuture<WriteResult> writeAll(Map<String, byte[]> values, Function<String, StateKey> keys, boolean lww) {
+        List<StateCommand.Write> updates = new ArrayList<>(values.size());
+        values.forEach(
+                (name, value) -> updates.add(new StateCommand.Write(keys.apply(name), value.clone(), null, lww)));
+        updates.forEach(StateCommand.Write::check);
         CompletableFuture<WriteResult> all = driver.promise();
         all.complete(new WriteResult(null, driver));
-        for (Map.Entry<String, byte[]> entry : values.entrySet())
-            all = all.thenCombine(put.apply(entry.getKey(), entry.getValue()), (earlier, later) -> later);
+        for (StateCommand.Write update : updates) all = all.thenCombine(writes.add(update), (earlier, later) -> later);
         return all;
     }
 
     CompletableFuture<WriteResult> update(StateCommand.Update update) {
+        update.check();
         return writes.add(update);
     }
 

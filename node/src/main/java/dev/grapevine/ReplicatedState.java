@@ -1,8 +1,10 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.state.StateEvent;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -88,6 +90,7 @@ public final class ReplicatedState {
      * written again, the value appears after all.
      */
     public Subscription onValueLost(Consumer<? super LostValue> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return replica.listeners().add("lost values", StateEvent.ValueLost.class::isInstance, event -> {
             if (event instanceof StateEvent.ValueLost lost) listener.accept(LostValue.of(lost));
         });
@@ -102,24 +105,32 @@ public final class ReplicatedState {
      * Fsyncs all writes whose futures have completed to the {@link Grapevine.Builder#dataDirectory data directory}.
      *
      * @param timeout after which the future fails with a {@link ClusterTimeoutException} that names this node
-     * @return fails on a disk error, or with {@link IllegalStateException} if the node has no data directory
+     * @return fails with {@link RejectedException} on a disk error, or if the node has no data directory
      */
     public CompletableFuture<Void> flush(Duration timeout) {
+        long timeoutNanos = Waits.toNanos(timeout);
         if (store == null)
-            return CompletableFuture.failedFuture(
-                    new IllegalStateException("cannot flush: " + replica.owner() + " has no dataDirectory"));
-        CompletableFuture<Void> flushed = replica.driver().adopt(store.flush());
+            return replica.driver()
+                    .failed(new RejectedException(
+                            RejectionReason.UNSUPPORTED, "cannot flush: " + replica.owner() + " has no dataDirectory"));
+        CompletableFuture<Void> flushed = replica.driver().adopt(store.flush().exceptionally(error -> {
+            throw flushFailure(error);
+        }));
         if (flushed.isDone()) return flushed;
         CompletableFuture<Void> timer = replica.driver().promise();
-        timer.orTimeout(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS)
-                .whenComplete((cancelled, timedOut) -> {
-                    if (timedOut == null) return;
-                    String message = "the disk did not complete a flush within " + timeout.toMillis() + " ms";
-                    var failure = new ClusterTimeoutException(message, List.of(replica.owner()));
-                    // The caller's stages must not run on the JDK's timer thread.
-                    replica.driver().executor().execute(() -> flushed.completeExceptionally(failure));
-                });
+        timer.orTimeout(timeoutNanos, TimeUnit.NANOSECONDS).whenComplete((cancelled, timedOut) -> {
+            if (timedOut == null) return;
+            String message = "the disk did not complete a flush within " + timeout.toMillis() + " ms";
+            var failure = new ClusterTimeoutException(message, List.of(replica.owner()));
+            // The caller's stages must not run on the JDK's timer thread.
+            replica.driver().executor().execute(() -> flushed.completeExceptionally(failure));
+        });
         flushed.whenComplete((result, failure) -> timer.complete(null));
         return flushed;
+    }
+
+    private RejectedException flushFailure(Throwable error) {
+        RejectionReason reason = replica.driver().closed().isDone() ? RejectionReason.CLOSED : RejectionReason.STORAGE;
+        return new RejectedException(reason, "cannot flush: " + error.getMessage(), error);
     }
 }

@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.core.Convergence;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Reports on state replication at this node. */
@@ -25,6 +26,7 @@ public final class ReplicationStatus {
 
     /** Adds a listener for changes of {@link #convergence}. */
     public Subscription onConvergence(Consumer<? super Convergence> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         Subscription subscription = replica.listeners()
                 .addCoalescing(
                         Coalescing.newest(StateEvent.class, StateEvent::getClass),

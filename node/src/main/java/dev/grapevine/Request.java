@@ -41,7 +41,7 @@ public final class Request<Q, R> {
      *
      * @param response up to 16 MiB when encoded
      * @throws IllegalArgumentException if it is larger, or the codec cannot encode it
-     * @throws IllegalStateException if a response was already sent, or the handler has returned
+     * @throws RejectedException if a response was already sent, or the handler has returned
      */
     public void respond(R response) {
         call.respond(responses.encode(call.key(), Objects.requireNonNull(response, "response must not be null")));

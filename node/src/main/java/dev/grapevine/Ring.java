@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.ring.Assignment;
 import dev.grapevine.ring.Deadline;
 import dev.grapevine.ring.OwnerTable;
@@ -9,10 +10,10 @@ import dev.grapevine.ring.RingMembers;
 import dev.grapevine.ring.Slots;
 import dev.grapevine.runtime.Driver;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -62,7 +63,8 @@ public final class Ring {
     void open() {
         if (!driver.post(new RingCommand.Open(name, options.settings()))
                 && !driver.closed().isDone())
-            throw new RejectedExecutionException("cannot open ring " + name + ": command queue is full");
+            throw new RejectedException(
+                    RejectionReason.OVERLOADED, "cannot open ring " + name + ": command queue is full");
     }
 
     /**
@@ -165,6 +167,7 @@ public final class Ring {
      * ring's listeners run sequentially and may block; those of other rings do not wait for them.
      */
     public Subscription onAssigned(Consumer<? super Predicate<String>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listeners.onAssigned(listener);
     }
 
@@ -173,6 +176,7 @@ public final class Ring {
      * the listener has returned, and for request handlers still running for those keys, but not beyond this node's lease.
      */
     public Subscription onRevoked(Consumer<? super Predicate<String>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listeners.onRevoked(listener);
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.Deadline;
@@ -59,13 +60,14 @@ final class RingRegistry {
     /**
      * Returns the ring with this name, and opens it if necessary.
      *
-     * @throws IllegalStateException if it is open with other options
+     * @throws RejectedException if it is open with other options
      */
     Ring open(String name, RingOptions options) {
         Ring ring = rings.get(name);
         if (ring == null) ring = add(name, options);
         if (!ring.options().equals(options))
-            throw new IllegalStateException(
+            throw new RejectedException(
+                    RejectionReason.CONFLICT,
                     "cannot open ring " + name + " with " + options + ": it is open with " + ring.options());
         return ring;
     }
@@ -74,8 +76,10 @@ final class RingRegistry {
         Ring existing = rings.get(name);
         if (existing != null) return existing;
         if (rings.size() == OpenRing.MAX_PER_MEMBER)
-            throw new IllegalStateException("cannot open ring " + name + ": a node can open at most " + rings.size()
-                    + " rings; use several keys of one ring instead");
+            throw new RejectedException(
+                    RejectionReason.LIMIT_EXCEEDED,
+                    "cannot open ring " + name + ": a node can open at most " + rings.size()
+                            + " rings; use several keys of one ring instead");
         Ring ring = new Ring(name, options, driver);
         rings.put(name, ring); // before the machine's first event for it
         try {

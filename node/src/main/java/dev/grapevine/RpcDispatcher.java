@@ -2,7 +2,7 @@ package dev.grapevine;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import dev.grapevine.core.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rpc.RpcProtocol;
@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /**
@@ -58,11 +57,12 @@ final class RpcDispatcher {
         CompletableFuture<Object> reply = driver.promise();
         int bytes = payload.length;
         if (!outgoing.tryAcquire(member, handler, bytes)) {
-            reply.completeExceptionally(
-                    new RejectedException(RpcProtocol.queueFull(member, outgoing.heldBy(member, handler))));
+            reply.completeExceptionally(new RejectedException(
+                    RejectionReason.OVERLOADED, RpcProtocol.queueFull(member, outgoing.heldBy(member, handler))));
             return reply;
         }
         int depth = RequestDepth.current();
+        boolean wasOpen = !driver.closed().isDone();
         driver.command(new RpcCommand.Request(member, handler, key, payload.clone(), timeoutNanos, depth))
                 .whenComplete((result, error) -> {
                     outgoing.release(member, handler, bytes);
@@ -70,22 +70,30 @@ final class RpcDispatcher {
                             depth,
                             () -> { // dependent stages continue the chain
                                 if (error == null) reply.complete(result);
+                                // A rejection would claim that the request was not handled.
+                                else if (wasOpen && isClosed(error))
+                                    reply.completeExceptionally(
+                                            new RpcException(member, handler, RpcException.Reason.ABORTED, ""));
                                 else reply.completeExceptionally(error);
                             });
                 });
         return reply;
     }
 
+    private static boolean isClosed(Throwable error) {
+        return error instanceof RejectedException rejected && rejected.reason() == RejectionReason.CLOSED;
+    }
+
     Subscription register(String name, Consumer<IncomingCall> handler) {
-        RpcProtocol.checkHandler(name);
         if (handlers.putIfAbsent(name, handler) != null)
-            throw new IllegalStateException("a handler named " + name + " is already registered");
+            throw new RejectedException(RejectionReason.CONFLICT, "a handler named " + name + " is already registered");
         try {
             if (!driver.post(new RpcCommand.SetHandler(name, true))
                     && !driver.closed().isDone())
-                throw new RejectedExecutionException("cannot register handler " + name + ": command queue is full");
+                throw new RejectedException(
+                        RejectionReason.OVERLOADED, "cannot register handler " + name + ": command queue is full");
             driver.read(() -> name); // barrier: the handler is registered when this method returns
-        } catch (RejectedExecutionException e) {
+        } catch (RejectedException e) {
             handlers.remove(name);
             throw e;
         }

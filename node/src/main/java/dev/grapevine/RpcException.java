@@ -1,7 +1,11 @@
 package dev.grapevine;
 
-/** An RPC request failed; {@link #reason} says why. */
-public final class RpcException extends RuntimeException {
+/**
+ * An RPC request failed; {@link #reason} says why. It was not handled after {@code NO_HANDLER}, {@code BUSY} and {@code
+ * NOT_OWNER}, and was handled after {@code FAILED}. After {@code MEMBER_GONE}, {@code RESTARTED}, {@code TIMED_OUT} and {@code ABORTED} it
+ * may have been handled, so retry those only if the handler is idempotent.
+ */
+public final class RpcException extends GrapevineException {
     private static final long serialVersionUID = 1;
 
     /** Why a request failed. */
@@ -19,7 +23,9 @@ public final class RpcException extends RuntimeException {
         /** The member restarted. Its previous process may have handled the request. */
         RESTARTED("has restarted"),
         /** No response arrived in time. The member may have handled the request, or may still do so. */
-        TIMED_OUT("did not respond in time");
+        TIMED_OUT("did not respond in time"),
+        /** This node was closed before a response arrived. The member may have handled the request. */
+        ABORTED("had not responded when this node was closed");
 
         private final String description;
 
@@ -44,5 +50,14 @@ public final class RpcException extends RuntimeException {
     /** Returns why the request failed. */
     public Reason reason() {
         return reason;
+    }
+
+    /** Returns false for {@code NO_HANDLER}, {@code FAILED} and {@code ABORTED}, and true for the other reasons. */
+    @Override
+    public boolean isRetryable() {
+        return switch (reason) {
+            case NO_HANDLER, FAILED, ABORTED -> false;
+            case BUSY, NOT_OWNER, MEMBER_GONE, RESTARTED, TIMED_OUT -> true;
+        };
     }
 }

@@ -1,12 +1,11 @@
 package dev.grapevine;
 
-import dev.grapevine.core.RejectedException;
 import dev.grapevine.rpc.RpcMessage;
+import dev.grapevine.rpc.RpcProtocol;
 import dev.grapevine.wire.Wire;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +41,8 @@ public final class RpcMethod<Q, R> {
             CheckedCodec<R> responses) {
         this.dispatcher = dispatcher;
         this.ownerRequests = ownerRequests;
-        this.name = Objects.requireNonNull(name, "name must not be null");
+        RpcProtocol.checkHandler(name);
+        this.name = name;
         this.requests = requests;
         this.responses = responses;
     }
@@ -53,9 +53,10 @@ public final class RpcMethod<Q, R> {
      * different members or to different handlers in parallel. A request sent from within a handler does not queue behind the
      * requests that led to it, so handlers may wait for requests back to their callers.
      *
-     * @throws IllegalStateException if a handler with this name is already registered
+     * @throws RejectedException if a handler with this name is already registered
      */
     public Subscription onRequest(Consumer<? super Request<Q, R>> handler) {
+        Objects.requireNonNull(handler, "handler must not be null");
         return dispatcher.register(name, call -> handler.accept(new Request<>(call, requests, responses)));
     }
 
@@ -67,10 +68,12 @@ public final class RpcMethod<Q, R> {
      * @param timeout up to an hour
      * @return the response. Fails with {@link RpcException} if there is none, and otherwise like the futures of
      *     {@link Grapevine}
-     * @throws IllegalArgumentException if the codec cannot encode the request
+     * @throws IllegalArgumentException if an argument is out of range, or the codec cannot encode the request
      */
     public CompletableFuture<Response<R>> request(String member, Q request, Duration timeout) {
-        return decode(null, dispatcher.request(member, name, "", requests.encode(null, request), timeout));
+        Grapevine.checkMemberName(member);
+        RpcProtocol.checkTimeout(Waits.toNanos(timeout));
+        return decode(null, dispatcher.request(member, name, "", encode(null, request), timeout));
     }
 
     /** Like {@link #request(String, Object, Duration)}, with a timeout of 5 seconds. */
@@ -89,26 +92,24 @@ public final class RpcMethod<Q, R> {
      * @param request up to 16 MiB when encoded
      * @param timeout for all attempts together, up to an hour
      * @return the response; fails like {@link #request(String, Object, Duration)}
-     * @throws IllegalArgumentException if the codec cannot encode the request
+     * @throws IllegalArgumentException if an argument is out of range, or the codec cannot encode the request
      */
     public CompletableFuture<Response<R>> requestOwner(String key, Q request, Duration timeout) {
-        if (key.isEmpty()) throw new IllegalArgumentException("key must not be empty");
-        // Encoding would replace the surrogate, and the owner would see another key.
-        if (!Wire.isValidUnicode(key)) throw new IllegalArgumentException("key contains an unpaired surrogate");
-        if (Wire.utf8Size(key) > RpcMessage.MAX_KEY_BYTES)
-            return CompletableFuture.failedFuture(new RejectedException(
-                    "key must be at most " + RpcMessage.MAX_KEY_BYTES + " bytes of UTF-8: " + Wire.utf8Size(key)));
-        if (!timeout.isPositive())
-            return CompletableFuture.failedFuture(new RejectedException("timeout must be positive: " + timeout));
-        long nanos =
-                Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2); // avoids overflow; rejected later
-        return decode(
-                key, ownerRequests.send(name, key, requests.encode(key, request).clone(), nanos));
+        Wire.checkName("key", key, RpcMessage.MAX_KEY_BYTES);
+        long nanos = Waits.toNanos(timeout);
+        RpcProtocol.checkTimeout(nanos);
+        return decode(key, ownerRequests.send(name, key, encode(key, request).clone(), nanos));
     }
 
     /** Like {@link #requestOwner(String, Object, Duration)}, with a timeout of 10 seconds. */
     public CompletableFuture<Response<R>> requestOwner(String key, Q request) {
         return requestOwner(key, request, DEFAULT_OWNER_TIMEOUT);
+    }
+
+    private byte[] encode(@Nullable String key, Q request) {
+        byte[] payload = requests.encode(key, request);
+        RpcProtocol.checkPayload("request", payload);
+        return payload;
     }
 
     private CompletableFuture<Response<R>> decode(@Nullable String key, CompletableFuture<Response<byte[]>> pending) {

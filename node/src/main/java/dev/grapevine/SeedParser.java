@@ -33,23 +33,6 @@ final class SeedParser {
         return seeds;
     }
 
-    /**
-     * Adds the seeds of all valid lists to {@code valid}. Returns the error for the invalid ones; null if there are
-     * none.
-     */
-    static @Nullable IllegalArgumentException parseAll(String[] lists, List<String> valid) {
-        IllegalArgumentException malformed = null;
-        for (String text : lists) {
-            try {
-                valid.addAll(parse(text));
-            } catch (IllegalArgumentException e) {
-                if (malformed == null) malformed = e;
-                else malformed.addSuppressed(e);
-            }
-        }
-        return malformed;
-    }
-
     /** Returns whether a valid seed includes a port. */
     static boolean hasPort(String seed) {
         return seed.indexOf(':', seed.indexOf(']') + 1) >= 0;

@@ -126,8 +126,14 @@ final class SeedPoller {
 
     private void onAnswer(List<String> found) {
         List<String> valid = new ArrayList<>();
-        IllegalArgumentException malformed = SeedParser.parseAll(found.toArray(String[]::new), valid);
-        String error = malformed == null ? null : malformed.getMessage();
+        String error = null;
+        for (String text : found) {
+            try {
+                valid.addAll(SeedParser.parse(text));
+            } catch (IllegalArgumentException malformed) {
+                if (error == null) error = malformed.getMessage();
+            }
+        }
         if (host.needsPorts() && valid.removeIf(seed -> !SeedParser.hasPort(seed)))
             error = "seed without a port, which it needs since this node binds an ephemeral port";
         if (error == null || !valid.isEmpty()) {

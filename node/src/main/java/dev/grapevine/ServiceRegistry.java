@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -70,6 +71,7 @@ public final class ServiceRegistry {
     private record ServiceChanged(String name) implements ListenerRegistry.InternalEvent {}
 
     private final Grapevine node;
+    private final Driver driver;
     private final NodeState<String> state;
     private final NodeState<String> registrations; // by id
     private final ServiceReaper reaper;
@@ -80,6 +82,7 @@ public final class ServiceRegistry {
 
     ServiceRegistry(Grapevine node, Driver driver, ListenerRegistry listeners) {
         this.node = node;
+        this.driver = driver;
         this.listeners = listeners;
         this.state = node.state().nodeState(TEXT);
         this.registrations = node.state().nodeState(PREFIX, TEXT);
@@ -108,7 +111,8 @@ public final class ServiceRegistry {
     /**
      * Registers a service on this node, replacing any service with the same id.
      *
-     * @return completes when the write is applied locally; fails if the registration is too large
+     * @return completes when the write is applied locally
+     * @throws IllegalArgumentException if the registration is too large; see {@link #validate}
      */
     public CompletableFuture<WriteResult> register(Service service) {
         return register(service, text -> text);
@@ -119,8 +123,13 @@ public final class ServiceRegistry {
      * members see the service as critical until it is registered again.
      */
     public CompletableFuture<WriteResult> registerUntilRestart(Service service) {
-        long generation = node.member(node.name()).map(Member::generation).orElse(0L);
-        return register(service, text -> ServiceCodec.withGeneration(text, generation));
+        validate(service);
+        try {
+            long generation = node.member(node.name()).map(Member::generation).orElse(0L);
+            return register(service, text -> ServiceCodec.withGeneration(text, generation));
+        } catch (RejectedException e) { // reading the member list needs room in the command queue
+            return driver.failed(e);
+        }
     }
 
     /**
@@ -135,14 +144,11 @@ public final class ServiceRegistry {
     }
 
     private CompletableFuture<WriteResult> register(Service service, UnaryOperator<String> finisher) {
-        try {
-            String text = finisher.apply(ServiceCodec.format(service));
-            synchronized (registered) {
-                registered.add(service.id());
-                return registrations.put(service.id(), text);
-            }
-        } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(e);
+        String text = finisher.apply(ServiceCodec.format(service));
+        synchronized (registered) {
+            CompletableFuture<WriteResult> write = registrations.put(service.id(), text);
+            registered.add(service.id());
+            return write;
         }
     }
 
@@ -158,18 +164,14 @@ public final class ServiceRegistry {
      * Replaces the checks of this node as a whole, such as free disk space or maintenance mode. They count towards the
      * health of all its instances.
      *
-     * @return completes when the write is applied locally; fails if the checks are too large
+     * @return completes when the write is applied locally
+     * @throws IllegalArgumentException if the checks are too large
      */
     public CompletableFuture<WriteResult> setNodeChecks(List<Check> checks) {
-        try {
-            synchronized (registered) {
-                hasSetNodeChecks = true;
-                return checks.isEmpty()
-                        ? state.remove(NODE_CHECKS)
-                        : state.put(NODE_CHECKS, ServiceCodec.formatChecks(checks));
-            }
-        } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(e);
+        String text = checks.isEmpty() ? null : ServiceCodec.formatChecks(checks);
+        synchronized (registered) {
+            hasSetNodeChecks = true;
+            return text == null ? state.remove(NODE_CHECKS) : state.put(NODE_CHECKS, text);
         }
     }
 
@@ -181,6 +183,7 @@ public final class ServiceRegistry {
 
     /** Adds a listener that receives a member's name when its {@link #nodeChecks} change. */
     public Subscription onNodeChecks(Consumer<? super String> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listeners.addCoalescing(
                 Coalescing.newest(NodeChecksChanged.class, NodeChecksChanged::member),
                 change -> true,
@@ -243,6 +246,7 @@ public final class ServiceRegistry {
      * changes health, or the instance's node changes status. If it falls behind, it gets each name once.
      */
     public Subscription onChange(Consumer<? super String> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listeners.addCoalescing(
                 Coalescing.newest(ServiceChanged.class, ServiceChanged::name),
                 change -> true,

@@ -2,7 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.core.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicCommand;
@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -161,11 +162,12 @@ public final class Topic<T> {
          *     it does if the message expires meanwhile. Otherwise it fails like {@link #delivery}
          */
         public CompletableFuture<Delivery> deliveredToAll(Duration timeout) {
+            long timeoutNanos = Waits.toNanos(timeout);
             if (topic.guarantee() == Guarantee.BEST_EFFORT)
-                return CompletableFuture.failedFuture(
-                        new RejectedException("BEST_EFFORT messages are not acknowledged; use RELIABLE or FIFO"));
+                return driver.failed(new RejectedException(
+                        RejectionReason.UNSUPPORTED,
+                        "BEST_EFFORT messages are not acknowledged; use RELIABLE or FIFO"));
             long startNanos = driver.nowNanos();
-            long timeoutNanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
             return count().thenCompose(now -> poll(now, startNanos, timeoutNanos));
         }
 
@@ -181,6 +183,7 @@ public final class Topic<T> {
                     .thenComposeAsync(ignored -> count(), driver.executor())
                     .exceptionallyCompose(error -> CompletableFuture.failedFuture(
                             error.getCause() instanceof RejectedException rejected
+                                            && rejected.reason() == RejectionReason.EXPIRED
                                     ? notDelivered("(" + rejected.getMessage() + ")", last)
                                     : error))
                     .thenCompose(now -> poll(now, startNanos, timeoutNanos));
@@ -255,6 +258,7 @@ public final class Topic<T> {
      * skipped, and reported to {@link Grapevine#onDecodingFailure}.
      */
     public Subscription onMessage(Consumer<? super Message<T>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         SubscriberQueue.Receiver receiver = (batch, sequence, offset, length, at) -> {
             T value = null;
             if (!codec.isBytes()) {
@@ -284,6 +288,7 @@ public final class Topic<T> {
      * ranges of each publisher are joined into one, which may include messages that were delivered.
      */
     public Subscription onLost(Consumer<? super Loss> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
         return listeners.addCoalescing(
                 new Coalescing<>(Event.class, Topic::publisherOf, Topic::joinRanges),
                 event -> event instanceof TopicEvent.Missed

@@ -1,6 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.core.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.LocalWrite;
 import dev.grapevine.state.StateCommand;
@@ -47,7 +47,8 @@ final class WriteBatcher {
     synchronized CompletableFuture<WriteResult> add(StateCommand.Update update) {
         CompletableFuture<WriteResult> result = driver.promise();
         if (pendingBytes >= settings.writeQueueBytes()) {
-            result.completeExceptionally(new RejectedException(settings.writeQueueFullMessage()));
+            result.completeExceptionally(
+                    new RejectedException(RejectionReason.OVERLOADED, settings.writeQueueFullMessage()));
             return result;
         }
         Batch batch = newest != null && newest.accepts(update) ? newest : new Batch();
@@ -94,7 +95,8 @@ final class WriteBatcher {
             CompletableFuture<WriteResult> result, @Nullable WriteOutcome outcome, @Nullable Throwable error) {
         switch (outcome) {
             case LocalWrite write -> result.complete(new WriteResult(write, driver));
-            case WriteOutcome.Rejected(String reason) -> result.completeExceptionally(new RejectedException(reason));
+            case WriteOutcome.Rejected(RejectionReason reason, String message) ->
+                result.completeExceptionally(new RejectedException(reason, message));
             case null -> result.completeExceptionally(error);
         }
     }

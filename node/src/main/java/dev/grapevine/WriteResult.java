@@ -8,7 +8,6 @@ import dev.grapevine.state.StateKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A write that was applied to the local replica. It replicates asynchronously; use this object to wait for that. */
@@ -74,8 +73,9 @@ public final class WriteResult {
     }
 
     private CompletableFuture<ReplicationResult> whenReplicated(int members, Duration timeout) {
+        long timeoutNanos = Waits.toNanos(timeout);
         if (update == null) return CompletableFuture.completedFuture(new ReplicationResult(List.of(), 0, false));
-        long timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
+
         return driver.command(new StateCommand.AwaitReplication(update, members, timeoutNanos))
                 .thenApply(result -> {
                     Waits.throwIfTimedOut(result, "the replication of " + this, timeout);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.grapevine.core.AggregateResult;
-import dev.grapevine.core.RejectedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

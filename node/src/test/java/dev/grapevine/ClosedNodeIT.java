@@ -1,9 +1,13 @@
 package dev.grapevine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.core.RejectionReason;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Another thread can always be a moment too late for {@code close()}. */
@@ -19,5 +23,32 @@ class ClosedNodeIT {
                     .failsWithin(Duration.ofSeconds(30))
                     .withThrowableOfType(ExecutionException.class)
                     .withMessageContaining("a is closed");
+    }
+
+    @Test
+    void aRequestIsAbortedIfItWasUnderWayAndRejectedIfNot() throws Exception {
+        Grapevine node = Grapevine.start("a");
+        RpcMethod<String, String> method = node.rpc().method("m", Codec.STRING, Codec.STRING);
+        CompletableFuture<Void> handling = new CompletableFuture<>();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        method.onRequest(request -> {
+            handling.complete(null);
+            released.join();
+        });
+        try {
+            CompletableFuture<?> underWay = method.request("a", "", Duration.ofHours(1));
+            handling.get(60, TimeUnit.SECONDS);
+            node.kill();
+            assertThatThrownBy(underWay::join)
+                    .cause()
+                    .isInstanceOfSatisfying(
+                            RpcException.class, e -> assertThat(e.reason()).isEqualTo(RpcException.Reason.ABORTED));
+            assertThatThrownBy(method.request("a", "")::join)
+                    .cause()
+                    .isInstanceOfSatisfying(
+                            RejectedException.class, e -> assertThat(e.reason()).isEqualTo(RejectionReason.CLOSED));
+        } finally {
+            released.complete(null);
+        }
     }
 }

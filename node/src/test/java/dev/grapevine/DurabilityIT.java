@@ -7,13 +7,17 @@ import static dev.grapevine.Clusters.rumors;
 import static dev.grapevine.Clusters.seed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.grapevine.core.RejectionReason;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +44,33 @@ class DurabilityIT {
             }
             assertThat(received).isEmpty();
         }
+    }
+
+    @Test
+    void aFailingDiskRejectsFlushAndClose(@TempDir Path directory) throws Exception {
+        Grapevine node = local("a").dataDirectory(directory).start();
+        LwwMap<String> map = node.state().lwwMap("m", Codec.STRING);
+        // The node cannot create the directory again, because a file has its name.
+        Files.move(directory.resolve("entries"), directory.resolve("moved"));
+        Files.createFile(directory.resolve("entries"));
+        AtomicReference<Throwable> failure = new AtomicReference<>();
+        eventually("the node notices", () -> {
+            map.put("k", "v").join();
+            failure.set(catchThrowable(node.state().flush()::join));
+            return failure.get() != null;
+        });
+        assertThat(failure.get()).cause().satisfies(DurabilityIT::isStorageFailure);
+        map.put("k", "only in memory").join();
+        assertThat(catchThrowable(node::close)).satisfies(DurabilityIT::isStorageFailure);
+        assertThat(node.isClosed()).isTrue();
+    }
+
+    private static void isStorageFailure(Throwable error) {
+        assertThat(error)
+                .isInstanceOfSatisfying(
+                        RejectedException.class,
+                        rejected -> assertThat(rejected.reason()).isEqualTo(RejectionReason.STORAGE));
+        assertThat(error).hasCauseInstanceOf(IOException.class);
     }
 
     @Test

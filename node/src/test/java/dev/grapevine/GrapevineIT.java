@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -276,7 +275,7 @@ class GrapevineIT {
         assertThat(a.isClosed()).isTrue();
         assertThat(a.members()).extracting(Member::name).containsExactly("a");
         assertThat(a.why("a")).isNotEmpty();
-        assertThatThrownBy(() -> a.gossip("x").get()).hasCauseInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> a.gossip("x").get()).hasCauseInstanceOf(RejectedException.class);
     }
 
     private static Member member(Grapevine node, String name) {
@@ -301,11 +300,14 @@ class GrapevineIT {
     }
 
     @Test
-    void joinRejectsAMalformedSeedButUsesTheValidOnes() {
+    void joinAddsNoSeedIfOneIsMalformed() {
         try (Grapevine a = local("a").start();
                 Grapevine b = local("b").start()) {
-            assertThatThrownBy(() -> b.join("10.0.0.5:79a6", seed(a)).get(10, TimeUnit.SECONDS))
+            assertThatThrownBy(() -> b.join("10.0.0.5:79a6", seed(a)))
+                    .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("10.0.0.5:79a6");
+            assertThat(b.liveMembers()).isOne();
+            b.join(seed(a));
             b.awaitMembers(2, TIMEOUT);
         }
     }

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -97,8 +96,7 @@ class ListenerIT {
                     .send("");
             if (graceful) a.close();
             else a.kill();
-            assertThatThrownBy(() -> result.get(10, TimeUnit.SECONDS))
-                    .hasCauseInstanceOf(RejectedExecutionException.class);
+            assertThatThrownBy(() -> result.get(10, TimeUnit.SECONDS)).hasCauseInstanceOf(RejectedException.class);
         }
     }
 

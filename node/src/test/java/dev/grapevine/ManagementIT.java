@@ -26,7 +26,7 @@ class ManagementIT {
                 Grapevine a = Grapevine.start("a")) {
             recording.start();
             a.publishMBean();
-            assertThatThrownBy(a::publishMBean).isInstanceOf(IllegalStateException.class);
+            assertThatThrownBy(a::publishMBean).isInstanceOf(RejectedException.class);
             Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port());
             a.awaitMembers(2, Duration.ofSeconds(30));
             assertThat(server.getAttribute(name, "LiveMembers")).isEqualTo(2);

@@ -1,10 +1,8 @@
 package dev.grapevine;
 
-import dev.grapevine.core.RejectedException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.Operation;
@@ -79,8 +77,7 @@ class NodeLincheckIT {
                 try {
                     write.get(10, TimeUnit.SECONDS);
                 } catch (ExecutionException e) {
-                    if (!(e.getCause() instanceof RejectedExecutionException
-                            || e.getCause() instanceof RejectedException)) throw e;
+                    if (!(e.getCause() instanceof RejectedException)) throw e;
                 }
             }
         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.core.Convergence;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.state.StateCommand;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,10 +65,13 @@ class ReplicatedStateIT {
         LwwMap<String> map = a.state().lwwMap("x", Codec.STRING);
         Field driver = Grapevine.class.getDeclaredField("driver");
         driver.setAccessible(true);
+        Field replica = ReplicatedState.class.getDeclaredField("replica");
+        replica.setAccessible(true);
+        WriteBatcher writes = ((Replica) replica.get(a.state())).writes(); // behind the check of the arguments
         // On the event loop, so that it cannot take the batch in between.
         List<CompletableFuture<?>> results = ((Driver) driver.get(a)).read(() -> {
             CompletableFuture<WriteResult> first = map.put("k", "1");
-            CompletableFuture<WriteResult> invalid = a.state().counter("c").add(Long.MIN_VALUE);
+            CompletableFuture<WriteResult> invalid = writes.add(new StateCommand.Increment("c", Long.MIN_VALUE));
             CompletableFuture<WriteResult> last = map.put("k", "2");
             return List.of(first.thenRun(last::join), invalid);
         });
@@ -87,7 +91,8 @@ class ReplicatedStateIT {
 
     @Test
     void aKeyThatPeersCouldNotDecodeIsRejected() {
-        assertThatThrownBy(a.state().lwwMap("m", Codec.STRING).put("half \uD83D", "v")::join)
+        assertThatThrownBy(() -> a.state().lwwMap("m", Codec.STRING).put("half \uD83D", "v"))
+                .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("unpaired surrogate");
     }
 
@@ -258,16 +263,14 @@ class ReplicatedStateIT {
         byte[] large = new byte[1 << 20];
         new java.util.Random(1).nextBytes(large);
         replicate(a.state().nodeState(Codec.BYTES).put("model", large));
-        assertThat(b.state().nodeState(Codec.STRING).get("a", "model").orElseThrow())
+        assertThat(b.state().nodeState(Codec.BYTES).get("a", "model").orElseThrow())
                 .isEqualTo(large);
-        assertThatThrownBy(() -> a.state()
-                        .nodeState(Codec.BYTES)
-                        .put("model", new byte[(16 << 20) + 1])
-                        .join())
+        assertThatThrownBy(() -> a.state().nodeState(Codec.BYTES).put("model", new byte[(16 << 20) + 1]))
+                .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("the limit is 16777216");
-        CompletableFuture<WriteResult> rejected =
-                a.state().nodeState(Codec.STRING).put("x".repeat(256), "y"); // does not throw here
-        assertThatThrownBy(rejected::join).hasMessageContaining("the limit is 255");
+        assertThatThrownBy(() -> a.state().nodeState(Codec.STRING).put("x".repeat(256), "y"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("the limit is 255");
         assertThatThrownBy(() -> a.state().multiValueMap("x".repeat(128), Codec.STRING))
                 .hasMessageContaining("128 bytes of UTF-8, the limit is 127");
     }

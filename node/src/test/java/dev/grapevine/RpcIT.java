@@ -106,10 +106,10 @@ class RpcIT {
         try (Grapevine a = Grapevine.start("a")) {
             assertThatThrownBy(() ->
                             a.rpc().method("echo", Codec.STRING, Codec.STRING).request(null, ""))
-                    .hasMessage("member must not be null");
+                    .hasMessage("member name must not be null");
             assertThatThrownBy(() ->
                             a.rpc().method(null, Codec.STRING, Codec.STRING).request("a", ""))
-                    .hasMessage("name must not be null");
+                    .hasMessage("handler name must not be null");
             assertThatThrownBy(() ->
                             a.rpc().method("r", Codec.STRING, Codec.STRING).requestOwner("\ud800", ""))
                     .hasMessageStartingWith("key contains an unpaired surrogate");

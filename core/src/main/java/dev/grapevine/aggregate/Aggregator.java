@@ -2,6 +2,8 @@ package dev.grapevine.aggregate;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.AggregateResult;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
@@ -170,11 +172,21 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         }
     }
 
+    /** Throws {@link IllegalArgumentException} if no aggregate can have this name. */
+    public static void checkName(String name) {
+        Wire.checkName("aggregate name", name, AggregateMessage.MAX_NAME_BYTES);
+    }
+
+    /** Throws {@link IllegalArgumentException} if this value cannot be contributed. */
+    public static void checkValue(double value) {
+        if (!(Math.abs(value) <= AggregateMessage.MAX_VALUE))
+            throw new IllegalArgumentException("value must be finite and at most 1e300 in magnitude: " + value);
+    }
+
     private Object execute(AggregateCommand command) {
         switch (command) {
             case AggregateCommand.Contribute(String name, double value) -> {
-                if (!(Math.abs(value) <= AggregateMessage.MAX_VALUE))
-                    throw new IllegalArgumentException("value must be finite and at most 1e300 in magnitude: " + value);
+                checkValue(value);
                 contribute(name, value);
             }
             case AggregateCommand.Withdraw(String name) -> {
@@ -183,7 +195,8 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             }
             case AggregateCommand.Read(String name) -> {
                 Aggregate aggregate = aggregates.get(name);
-                if (aggregate == null) throw new IllegalArgumentException("unknown aggregate: " + name);
+                if (aggregate == null)
+                    throw new CommandRejectedException(RejectionReason.UNAVAILABLE, "unknown aggregate: " + name);
                 return aggregate.completed == null ? aggregate.result() : aggregate.completed;
             }
         }
@@ -211,12 +224,10 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
                 existing.addLocalValue(value); // enough cycles remain
             return;
         }
-        int bytes = Wire.utf8Size(name);
-        if (bytes < 1 || bytes > AggregateMessage.MAX_NAME_BYTES)
-            throw new IllegalArgumentException(
-                    "aggregate name must be 1 to " + AggregateMessage.MAX_NAME_BYTES + " bytes of UTF-8: " + bytes);
+        checkName(name);
         if (aggregates.size() >= MAX_NAMES)
-            throw new IllegalArgumentException("too many aggregates: the limit is " + MAX_NAMES + " aggregates");
+            throw new CommandRejectedException(
+                    RejectionReason.LIMIT_EXCEEDED, "too many aggregates: the limit is " + MAX_NAMES + " aggregates");
         begin(new Aggregate(name), value, 1);
     }
 

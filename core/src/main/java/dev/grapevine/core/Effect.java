@@ -36,8 +36,8 @@ public sealed interface Effect {
     /** Complete an {@link Input.CommandReceived}. The command documents the type of {@code result}. */
     record Complete(long id, Object result) implements Effect {}
 
-    /** Fail an {@link Input.CommandReceived}; {@code reason} becomes the error message. */
-    record Reject(long id, String reason) implements Effect {}
+    /** Fail an {@link Input.CommandReceived}. Programs act on {@code reason}; {@code message} is for people. */
+    record Reject(long id, RejectionReason reason, String message) implements Effect {}
 
     /** Resolve a host name. {@link Input.Resolved} follows. */
     record Resolve(String host, int port) implements Effect {}

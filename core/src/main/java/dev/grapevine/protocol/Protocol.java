@@ -2,6 +2,7 @@ package dev.grapevine.protocol;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -23,8 +24,8 @@ public interface Protocol<M extends Encodable, C> {
 
         /**
          * A command from the application. Exactly one {@link Effect.Complete} or {@link Effect.Reject} with this id
-         * must follow, now or later. Throwing {@link IllegalArgumentException} before any state change also rejects the
-         * command.
+         * must follow, now or later. Throwing {@link dev.grapevine.internal.CommandRejectedException} or {@link
+         * IllegalArgumentException} before any state change also rejects the command.
          */
         record CommandReceived<M, C>(long id, C command) implements Input<M, C> {}
 
@@ -96,8 +97,8 @@ public interface Protocol<M extends Encodable, C> {
             }
         }
 
-        /** Fail a command; {@code reason} becomes the error message. */
-        record Reject<M>(long id, String reason) implements Effect<M> {}
+        /** Fail a command. */
+        record Reject<M>(long id, RejectionReason reason, String message) implements Effect<M> {}
     }
 
     /** Handles one input and appends what the node must do to {@code effects}. */

@@ -23,6 +23,9 @@ public sealed interface QueryMessage extends Encodable {
     /** Maximum number of tags in a request. */
     int MAX_TAGS = 16;
 
+    /** Maximum size in bytes of a key or value in a filter. */
+    int MAX_TAG_BYTES = 255;
+
     /**
      * A query request.
      *
@@ -54,7 +57,7 @@ public sealed interface QueryMessage extends Encodable {
                     f.string(relay, 0, Member.MAX_NAME_BYTES),
                     f.string(name, 1, MAX_NAME_BYTES),
                     f.varint(remainingMillis, 0, Integer.MAX_VALUE),
-                    f.stringMap(tags, MAX_TAGS, 255),
+                    f.stringMap(tags, MAX_TAGS, MAX_TAG_BYTES),
                     f.bytes(payload, MAX_PAYLOAD_BYTES));
         }
     }

@@ -1,6 +1,8 @@
 package dev.grapevine.query;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Protocol;
@@ -171,18 +173,12 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
     private void begin(
             long command, QueryCommand.Start start, ProtocolContext context, List<Effect<QueryMessage>> effects) {
         checkPayload("query", start.payload().length);
-        int nameBytes = Wire.utf8Size(start.name());
-        if (nameBytes < 1 || nameBytes > QueryMessage.MAX_NAME_BYTES)
-            throw new IllegalArgumentException(
-                    "query name must be 1 to " + QueryMessage.MAX_NAME_BYTES + " bytes of UTF-8: " + nameBytes);
-        if (start.tags().size() > QueryMessage.MAX_TAGS)
-            throw new IllegalArgumentException("query must have at most " + QueryMessage.MAX_TAGS + " tags: "
-                    + start.tags().size());
-        if (start.timeoutNanos() < 0 || start.timeoutNanos() > MAX_TIMEOUT_NANOS)
-            throw new IllegalArgumentException(
-                    "query timeout must be between 0 and 1 hour: " + start.timeoutNanos() / 1_000_000 + " ms");
+        checkName(start.name());
+        checkTags(start.tags());
+        checkTimeout(start.timeoutNanos());
         if (running.size() >= MAX_RUNNING)
-            throw new IllegalArgumentException("too many running queries: the limit is " + MAX_RUNNING);
+            throw new CommandRejectedException(
+                    RejectionReason.OVERLOADED, "too many running queries: the limit is " + MAX_RUNNING);
         long timeoutNanos = start.timeoutNanos() > 0
                 ? start.timeoutNanos()
                 : defaultTimeoutNanos(context.liveMembers(), gossipIntervalNanos);
@@ -196,7 +192,35 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         else sendRound(id, context, effects);
     }
 
-    private static void checkPayload(String kind, int bytes) {
+    /** Throws {@link IllegalArgumentException} if no query can have this name. */
+    public static void checkName(String name) {
+        Wire.checkName("query name", name, QueryMessage.MAX_NAME_BYTES);
+    }
+
+    /** Throws {@link IllegalArgumentException} if a query cannot carry this filter. */
+    public static void checkTags(Map<String, String> tags) {
+        if (tags.size() > QueryMessage.MAX_TAGS)
+            throw new IllegalArgumentException(
+                    "query must have at most " + QueryMessage.MAX_TAGS + " tags: " + tags.size());
+        tags.forEach((key, value) -> {
+            Wire.checkName("tag key", key, QueryMessage.MAX_TAG_BYTES);
+            if (!value.isEmpty()) Wire.checkName("tag value", value, QueryMessage.MAX_TAG_BYTES);
+        });
+    }
+
+    /** Throws {@link IllegalArgumentException} if the timeout is out of range. */
+    public static void checkTimeout(long nanos) {
+        if (nanos < 0 || nanos > MAX_TIMEOUT_NANOS)
+            throw new IllegalArgumentException(
+                    "query timeout must be between 0 and 1 hour: " + nanos / 1_000_000 + " ms");
+    }
+
+    /**
+     * Throws {@link IllegalArgumentException} if the payload is too large.
+     *
+     * @param kind {@code query} or {@code response}, for the error message
+     */
+    public static void checkPayload(String kind, int bytes) {
         if (bytes > QueryMessage.MAX_PAYLOAD_BYTES)
             throw new IllegalArgumentException(kind + " payload is " + bytes + " bytes, the limit is "
                     + QueryMessage.MAX_PAYLOAD_BYTES + " bytes");
@@ -290,9 +314,11 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         checkPayload("response", payload.length);
         IncomingQuery query = incoming.get(key);
         if (query == null || context.nowNanos() > query.deadlineNanos)
-            throw new IllegalArgumentException("response is too late: the query from " + key.sender() + " has expired");
+            throw new CommandRejectedException(
+                    RejectionReason.EXPIRED, "response is too late: the query from " + key.sender() + " has expired");
         if (query.response != null)
-            throw new IllegalArgumentException("already responded to the query from " + key.sender());
+            throw new CommandRejectedException(
+                    RejectionReason.CONFLICT, "already responded to the query from " + key.sender());
         query.response = payload;
         for (String returnPath : query.returnPaths) sendResponse(key, payload, returnPath, context, effects);
     }

@@ -1,6 +1,8 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -79,12 +81,14 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
                 long id = RingMembers.idOf(name);
                 LocalRing existing = rings.get(id);
                 if (existing != null)
-                    throw new IllegalArgumentException(
+                    throw new CommandRejectedException(
+                            RejectionReason.CONFLICT,
                             existing.name().equals(name)
                                     ? "ring " + name + " is already open"
                                     : "rings " + name + " and " + existing.name() + " have the same hash: rename one");
                 if (rings.size() == OpenRing.MAX_PER_MEMBER)
-                    throw new IllegalArgumentException("a node can open at most " + rings.size() + " rings");
+                    throw new CommandRejectedException(
+                            RejectionReason.LIMIT_EXCEEDED, "a node can open at most " + rings.size() + " rings");
                 LocalRing ring = new LocalRing(name, settings, new Context(id, node, effects));
                 if (isLeaving) ring.leave();
                 rings.put(id, ring);

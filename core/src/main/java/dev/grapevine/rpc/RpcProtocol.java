@@ -3,6 +3,8 @@ package dev.grapevine.rpc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.internal.DeadlineHeap.Alarm;
 import dev.grapevine.membership.Member;
@@ -134,12 +136,11 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         if (Wire.utf8Size(request.key()) > RpcMessage.MAX_KEY_BYTES)
             throw new IllegalArgumentException("key must be at most " + RpcMessage.MAX_KEY_BYTES + " bytes of UTF-8: "
                     + Wire.utf8Size(request.key()));
-        if (request.timeoutNanos() <= 0 || request.timeoutNanos() > MAX_TIMEOUT_NANOS)
-            throw new IllegalArgumentException("request timeout must be positive and at most 1 hour: "
-                    + request.timeoutNanos() / 1_000_000 + " ms");
+        checkTimeout(request.timeoutNanos());
         if (request.depth() < 0) throw new IllegalArgumentException("depth must not be negative: " + request.depth());
         Member member = context.member(request.member());
-        if (member == null) throw new IllegalArgumentException("unknown member: " + request.member());
+        if (member == null)
+            throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown member: " + request.member());
         if (!member.isLive()) {
             effects.add(new Effect.Complete<>(command, new Result(RpcStatus.MEMBER_GONE, NO_BYTES)));
             return;
@@ -150,7 +151,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             channel =
                     openChannel(member.name(), new Session(member.generation(), 0), member.address(), context, effects);
         if (channel != null && !hasRoom(channel, request.payload(), capacityBytes))
-            throw new IllegalArgumentException(queueFull(channel.peer, queuedBytes.heldBy(channel.peer)));
+            throw new CommandRejectedException(
+                    RejectionReason.OVERLOADED, queueFull(channel.peer, queuedBytes.heldBy(channel.peer)));
         long id = ++lastRequestId;
         long deadlineNanos = context.nowNanos() + request.timeoutNanos();
         Alarm<TimerTask> timeout =
@@ -179,10 +181,14 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
 
     /** Throws {@link IllegalArgumentException} if this is not a valid handler name. */
     public static void checkHandler(String name) {
-        int bytes = Wire.utf8Size(name);
-        if (bytes < 1 || bytes > RpcMessage.MAX_HANDLER_BYTES)
+        Wire.checkName("handler name", name, RpcMessage.MAX_HANDLER_BYTES);
+    }
+
+    /** Throws {@link IllegalArgumentException} if a request cannot have this timeout. */
+    public static void checkTimeout(long nanos) {
+        if (nanos <= 0 || nanos > MAX_TIMEOUT_NANOS)
             throw new IllegalArgumentException(
-                    "handler name must be 1 to " + RpcMessage.MAX_HANDLER_BYTES + " bytes of UTF-8: " + bytes);
+                    "request timeout must be positive and at most 1 hour: " + nanos / 1_000_000 + " ms");
     }
 
     /**
@@ -256,10 +262,12 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         IncomingRequest pending = incoming.remove(new Key(request.sender(), session, request.id()));
         if (pending != null) incomingBytes.remove(pending.caller(), pending.bytes());
         if (context.nowNanos() >= request.deadlineNanos())
-            throw new IllegalArgumentException(
+            throw new CommandRejectedException(
+                    RejectionReason.EXPIRED,
                     "response is too late: the request from " + request.sender() + " has timed out");
         if (pending == null)
-            throw new IllegalArgumentException("already responded to the request from " + request.sender());
+            throw new CommandRejectedException(
+                    RejectionReason.CONFLICT, "already responded to the request from " + request.sender());
         if (request.session() == 0) {
             complete(request.id(), status, payload, effects);
             return;

@@ -2,6 +2,8 @@ package dev.grapevine.rumor;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Drainable;
@@ -304,13 +306,19 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     // ---- stored rumors
 
-    private void publishLocal(long id, byte[] payload, Member origin) {
+    /** Throws {@link IllegalArgumentException} if the payload is too large. */
+    public static void checkPayload(byte[] payload) {
         if (payload.length > MAX_BYTES)
             throw new IllegalArgumentException(
                     "rumor payload is " + payload.length + " bytes, the limit is " + MAX_BYTES + " bytes");
+    }
+
+    private void publishLocal(long id, byte[] payload, Member origin) {
+        checkPayload(payload);
         Payload copy = new Payload(localSourceId, lastSequence + 1, 0, 0, origin.name(), payload);
         if (!store(copy))
-            throw new IllegalArgumentException(
+            throw new CommandRejectedException(
+                    RejectionReason.OVERLOADED,
                     "rumor buffer is full: " + storedBytes + " bytes are still spreading; retry in a few seconds");
         lastSequence++;
         localName = origin.name();

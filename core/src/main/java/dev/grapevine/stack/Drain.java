@@ -2,6 +2,8 @@ package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.Drainable;
@@ -97,7 +99,8 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
         long now = context.nowNanos();
         switch (input) {
             case Input.CommandReceived(long id, Start(long timeoutNanos)) -> {
-                if (deadlineNanos != NEVER) throw new IllegalArgumentException("the node is already leaving");
+                if (deadlineNanos != NEVER)
+                    throw new CommandRejectedException(RejectionReason.CLOSED, "the node is already leaving");
                 hasStarted = true;
                 holdsSyncedData = sync.hasDataToVouchFor();
                 command = id;

@@ -1,6 +1,8 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
@@ -93,7 +95,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             }
             case Input.CommandReceived(long id, SyncCommand.Await(long timeoutNanos)) -> {
                 if (waits.size() >= MAX_WAITS)
-                    throw new IllegalArgumentException("too many pending initial syncs: the limit is " + MAX_WAITS);
+                    throw new CommandRejectedException(
+                            RejectionReason.OVERLOADED, "too many pending initial syncs: the limit is " + MAX_WAITS);
                 start(context);
                 long deadlineNanos = context.nowNanos() + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
                 waits.add(new Wait(id, deadlineNanos, new LinkedHashMap<>()));

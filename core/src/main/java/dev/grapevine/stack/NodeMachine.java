@@ -9,6 +9,8 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -141,7 +143,7 @@ public final class NodeMachine implements Machine {
     public void handle(Input input, long nowNanos, Effects effects) {
         if (stopped) {
             if (input instanceof Input.CommandReceived onCommand)
-                effects.add(new Effect.Reject(onCommand.id(), "the node has left the cluster"));
+                effects.add(new Effect.Reject(onCommand.id(), RejectionReason.CLOSED, "the node has left the cluster"));
             return;
         }
         transport.begin(nowNanos, effects, membership.self(), membership.liveMembers());
@@ -217,10 +219,12 @@ public final class NodeMachine implements Machine {
         try {
             Member conflicting = membership.conflictingMember();
             if (conflicting != null && needsCluster(command))
-                throw new IllegalStateException(nameConflictMessage(conflicting));
+                throw new CommandRejectedException(RejectionReason.CONFLICT, nameConflictMessage(conflicting));
             if (membership.hasPartialView() && needsFullView(command))
-                throw new IllegalArgumentException("not supported with a partial view: "
-                        + command.getClass().getSimpleName());
+                throw new CommandRejectedException(
+                        RejectionReason.UNSUPPORTED,
+                        "not supported with a partial view: "
+                                + command.getClass().getSimpleName());
             if (protocols.onCommand(id, command, context)) return;
             switch (command) {
                 case MemberCommand memberCommand -> onCommand(id, memberCommand);
@@ -229,11 +233,13 @@ public final class NodeMachine implements Machine {
                     onCommand(nodeCommand);
                     context.complete(id, NodeCommand.Done.DONE);
                 }
-                default -> throw new IllegalArgumentException("unknown command: " + command);
+                default ->
+                    throw new CommandRejectedException(RejectionReason.UNSUPPORTED, "unknown command: " + command);
             }
-        } catch (IllegalArgumentException | IllegalStateException e) {
-            String reason = e.getMessage();
-            context.reject(id, reason == null ? e.toString() : reason);
+        } catch (CommandRejectedException e) {
+            context.reject(id, e.reason(), e.getMessage());
+        } catch (IllegalArgumentException e) {
+            context.reject(id, RejectionReason.INVALID, String.valueOf(e.getMessage()));
         }
     }
 
@@ -268,9 +274,11 @@ public final class NodeMachine implements Machine {
             // A ring may still wait for a member that the member list has dropped.
             boolean isAwaited = (member == null || !member.isLive())
                     && protocols.get(RingProtocol.class).onForceLeave(name);
-            if (member == null && !isAwaited) throw new IllegalArgumentException("unknown member: " + name);
+            if (member == null && !isAwaited)
+                throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown member: " + name);
             if (member != null && member.status() != Status.FAILED && !isAwaited)
-                throw new IllegalArgumentException("cannot force " + name + " to leave: it has not failed");
+                throw new CommandRejectedException(
+                        RejectionReason.CONFLICT, "cannot force " + name + " to leave: it has not failed");
         }
         if (command instanceof MemberCommand.Leave) leaveCommandId = id;
         Member before = membership.self();
@@ -302,7 +310,7 @@ public final class NodeMachine implements Machine {
     private void resolveJoins() {
         Member conflicting = membership.conflictingMember();
         if (conflicting != null) {
-            for (long id : pendingJoins) context.reject(id, nameConflictMessage(conflicting));
+            for (long id : pendingJoins) context.reject(id, RejectionReason.CONFLICT, nameConflictMessage(conflicting));
             pendingJoins.clear();
         } else if (membership.liveMembers() > 1) completeJoins();
     }
@@ -575,8 +583,8 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
-        public void reject(long id, String reason) {
-            effects.add(new Effect.Reject(id, reason));
+        public void reject(long id, RejectionReason reason, String message) {
+            effects.add(new Effect.Reject(id, reason, message));
         }
     }
 

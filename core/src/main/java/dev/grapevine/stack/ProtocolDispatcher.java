@@ -9,6 +9,8 @@ import dev.grapevine.coordinates.engine.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -75,7 +77,7 @@ final class ProtocolDispatcher {
 
         void complete(long id, Object result);
 
-        void reject(long id, String reason);
+        void reject(long id, RejectionReason reason, String message);
     }
 
     /** Passes inputs to one protocol, performs its effects, and caches its digest and deadline. */
@@ -112,7 +114,7 @@ final class ProtocolDispatcher {
         boolean onCommand(long id, Command command, NodeContext node) {
             if (!commandType.isInstance(command)) return false;
             if (drain.hasStarted() && protocol instanceof Drainable drainable && drainable.isWrite(command))
-                throw new IllegalStateException("the node is leaving the cluster");
+                throw new CommandRejectedException(RejectionReason.CLOSED, "the node is leaving the cluster");
             dispatch(new Input.CommandReceived<>(id, commandType.cast(command)), node);
             return true;
         }
@@ -136,7 +138,8 @@ final class ProtocolDispatcher {
                     case Effect.AnnounceRings<M>(List<OpenRing> open) -> node.announceRings(open);
                     case Effect.Publish<M>(Event event) -> node.publish(event);
                     case Effect.Complete<M>(long id, Object result) -> node.complete(id, result);
-                    case Effect.Reject<M>(long id, String reason) -> node.reject(id, reason);
+                    case Effect.Reject<M>(long id, RejectionReason reason, String message) ->
+                        node.reject(id, reason, message);
                 }
             }
         }

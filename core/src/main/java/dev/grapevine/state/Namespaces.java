@@ -57,6 +57,7 @@ public final class Namespaces {
 
     private static String check(String name) {
         if (name.isEmpty()) throw new IllegalArgumentException("collection name must not be empty");
+        if (!Wire.isValidUnicode(name)) throw new IllegalArgumentException("collection name has an unpaired surrogate");
         int bytes = Wire.utf8Size(name);
         if (bytes >= StateKey.MAX_NAMESPACE_BYTES)
             throw new IllegalArgumentException("collection name is " + bytes + " bytes of UTF-8, the limit is "

@@ -2,6 +2,8 @@ package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Convergence;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.protocol.TimedOut;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.ArrayDeque;
@@ -143,11 +145,13 @@ final class StabilityTracker {
         if (write.version() > lastVersion(write.origin()))
             throw new IllegalArgumentException("unknown write: version " + write.version());
         if (members > view.size())
-            throw new IllegalArgumentException(
+            throw new CommandRejectedException(
+                    RejectionReason.UNAVAILABLE,
                     "cannot wait for " + members + " replicas: only " + view.size() + " members are live");
         if (members < -1) throw new IllegalArgumentException("members must be at least -1: " + members);
         if (waits.size() >= MAX_WAITS)
-            throw new IllegalArgumentException("too many pending replication waits: the limit is " + MAX_WAITS);
+            throw new CommandRejectedException(
+                    RejectionReason.OVERLOADED, "too many pending replication waits: the limit is " + MAX_WAITS);
         long deadlineNanos = replica.nowNanos + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
         waits.add(new Wait(id, write, members, deadlineNanos));
         scheduleTimeout(deadlineNanos);

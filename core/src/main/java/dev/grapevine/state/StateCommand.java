@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Command;
+import dev.grapevine.wire.Wire;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -8,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 public sealed interface StateCommand extends Command {
     /** A change of one key. Completes with a {@link LocalWrite} once it is applied, which backpressure may delay. */
     sealed interface Update extends StateCommand {
+        /** Throws {@link IllegalArgumentException} if no replica would accept this update. */
+        void check();
+
         /** Returns whether it changes a shared entry and not node state. */
         boolean isShared();
 
@@ -66,10 +70,24 @@ public sealed interface StateCommand extends Command {
         public boolean isShared() {
             return key.isShared();
         }
+
+        @Override
+        public void check() {
+            if (!Wire.isValidUnicode(key.name()) || !Wire.isValidUnicode(key.namespace()))
+                throw new IllegalArgumentException("key or collection name has an unpaired surrogate: " + key.name());
+            if (value != null) Value.checkSize(value);
+        }
     }
 
     /** Adds {@code delta}, which may be negative, to a counter. */
     record Increment(String counter, long delta) implements Update {
+        @Override
+        public void check() {
+            if (delta < -CounterState.MAX_DELTA || delta > CounterState.MAX_DELTA)
+                throw new IllegalArgumentException(
+                        "counter delta must be at most " + CounterState.MAX_DELTA + " in magnitude: " + delta);
+        }
+
         @Override
         public boolean isShared() {
             return true;

@@ -2,6 +2,8 @@ package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Convergence;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -205,8 +207,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case Input.CommandReceived(long id, StateCommand command) -> {
                 try {
                     onCommand(id, command);
+                } catch (CommandRejectedException e) {
+                    reject(id, e.reason(), e.getMessage());
                 } catch (IllegalArgumentException e) {
-                    reject(id, String.valueOf(e.getMessage()));
+                    reject(id, RejectionReason.INVALID, String.valueOf(e.getMessage()));
                 }
             }
             case Input.DigestMismatch(Address peer) -> scuttlebutt.begin(peer);
@@ -304,7 +308,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void restore(StateCommand.Restore batch) {
         if (!store.visible.table.isEmpty())
-            throw new IllegalArgumentException("state can only be restored into an empty store");
+            throw new CommandRejectedException(
+                    RejectionReason.CONFLICT, "state can only be restored into an empty store");
         StateLoader activeLoader = loader == null ? new StateLoader(nodeStateOrigin.node()) : loader;
         loader = batch.more() ? activeLoader : null;
         activeLoader.add(batch.items(), batch.intact());
@@ -607,8 +612,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         effects.add(new Effect.Complete<>(id, result));
     }
 
-    void reject(long id, String reason) {
-        effects.add(new Effect.Reject<>(id, reason));
+    void reject(long id, RejectionReason reason, String message) {
+        effects.add(new Effect.Reject<>(id, reason, message));
     }
 
     /** Records a local write. All that one input causes are spread together. */

@@ -1,9 +1,10 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.state.StateCommand.Increment;
 import dev.grapevine.state.StateCommand.Update;
 import dev.grapevine.state.StateCommand.Write;
-import dev.grapevine.wire.Wire;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,7 @@ final class WriteQueue {
     /** Queues a command; {@code isBatch} if it is a {@link StateCommand.Batch}. */
     void submit(long id, List<Update> updates, boolean isBatch) {
         if (queuedBytes >= replica.settings.writeQueueBytes())
-            throw new IllegalArgumentException(replica.settings.writeQueueFullMessage());
+            throw new CommandRejectedException(RejectionReason.OVERLOADED, replica.settings.writeQueueFullMessage());
         for (Update update : updates) queuedBytes += update.queuedBytes();
         queue.add(new Queued(id, updates, isBatch, new ArrayList<>(updates.size())));
     }
@@ -67,19 +68,22 @@ final class WriteQueue {
 
     private void complete(Queued command) {
         if (command.isBatch()) replica.complete(command.id(), new WriteOutcome.All(command.outcomes()));
-        else if (command.outcomes().getFirst() instanceof WriteOutcome.Rejected(String reason))
-            replica.reject(command.id(), reason);
+        else if (command.outcomes().getFirst() instanceof WriteOutcome.Rejected(RejectionReason reason, String message))
+            replica.reject(command.id(), reason, message);
         else replica.complete(command.id(), command.outcomes().getFirst());
     }
 
     private WriteOutcome apply(Update update) {
         try {
+            update.check();
             return switch (update) {
                 case Write write -> apply(write);
                 case Increment increment -> apply(increment);
             };
+        } catch (CommandRejectedException e) {
+            return new WriteOutcome.Rejected(e.reason(), e.getMessage());
         } catch (IllegalArgumentException e) {
-            return new WriteOutcome.Rejected(String.valueOf(e.getMessage()));
+            return new WriteOutcome.Rejected(RejectionReason.INVALID, String.valueOf(e.getMessage()));
         }
     }
 
@@ -88,8 +92,6 @@ final class WriteQueue {
         byte[] bytes = write.value();
         if (!key.isShared() && !key.owner().equals(replica.nodeStateOrigin.node()))
             throw new IllegalArgumentException("only " + key.owner() + " can change its own node state");
-        if (!Wire.isValidUnicode(key.name()) || !Wire.isValidUnicode(key.namespace()))
-            throw new IllegalArgumentException("key or collection name has an unpaired surrogate: " + key.name());
         VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
         Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
         if (bytes != null) checkLimits(key, origin, context, bytes);
@@ -105,11 +107,11 @@ final class WriteQueue {
     private void checkLimits(StateKey key, Origin origin, @Nullable VersionVector context, byte[] value) {
         StateStore store = replica.store;
         StateSettings settings = replica.settings;
-        Value.checkSize(value);
         if (store.size() >= settings.maxEntries()) {
             Entry current = store.get(key);
             if (current == null || !current.hasValue())
-                throw new IllegalArgumentException(
+                throw new CommandRejectedException(
+                        RejectionReason.LIMIT_EXCEEDED,
                         "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
         }
         long bytes = store.largeValues.bytes() + value.length;
@@ -123,14 +125,13 @@ final class WriteQueue {
         }
         // Beyond the limit only this node's own value makes room: several writers may replace another's at once.
         if (bytes > settings.maxBytes() && (ownBytes == 0 || value.length > ownBytes))
-            throw new IllegalArgumentException("state is too large: a value of " + value.length
-                    + " bytes would bring it to " + bytes + " bytes, the limit is " + settings.maxBytes());
+            throw new CommandRejectedException(
+                    RejectionReason.LIMIT_EXCEEDED,
+                    "state is too large: a value of " + value.length + " bytes would bring it to " + bytes
+                            + " bytes, the limit is " + settings.maxBytes());
     }
 
     private LocalWrite apply(Increment increment) {
-        if (increment.delta() == Long.MIN_VALUE || Math.abs(increment.delta()) > CounterState.MAX_DELTA)
-            throw new IllegalArgumentException(
-                    "counter delta must be at most " + CounterState.MAX_DELTA + " in magnitude: " + increment.delta());
         StateStore store = replica.store;
         StateKey baseKey = CounterState.baseKey(increment.counter(), replica.nodeStateOrigin.node());
         replica.counters.onIncrement(baseKey);

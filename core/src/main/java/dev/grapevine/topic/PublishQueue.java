@@ -2,6 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.topic.TopicCommand.Delivery;
@@ -190,7 +191,8 @@ final class PublishQueue {
         if (topic == null
                 || !topic.log.publisher.equals(request.publisher())
                 || !topic.log.retained.containsKey(request.number())) {
-            context.effects.add(new Effect.Reject<>(command, "the message is no longer retained"));
+            context.effects.add(
+                    new Effect.Reject<>(command, RejectionReason.EXPIRED, "the message is no longer retained"));
             return;
         }
         int members = 1;

@@ -1,5 +1,7 @@
 package dev.grapevine.wire;
 
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -55,7 +57,8 @@ public final class EncryptionKeys {
         Key added = keyOf(key);
         if (keys.contains(added)) return this;
         if (keys.size() == MAX_KEYS)
-            throw new IllegalArgumentException("a keyring holds at most " + MAX_KEYS + " keys");
+            throw new CommandRejectedException(
+                    RejectionReason.LIMIT_EXCEEDED, "a keyring holds at most " + MAX_KEYS + " keys");
         List<Key> extended = new ArrayList<>(keys);
         extended.add(added);
         return new EncryptionKeys(extended);
@@ -74,7 +77,8 @@ public final class EncryptionKeys {
     public EncryptionKeys remove(byte[] key) {
         Key removed = requireInstalled(key);
         if (keys.get(0).equals(removed))
-            throw new IllegalArgumentException("cannot remove the primary key: use another one first");
+            throw new CommandRejectedException(
+                    RejectionReason.CONFLICT, "cannot remove the primary key: use another one first");
         List<Key> remaining = new ArrayList<>(keys);
         remaining.remove(removed);
         return new EncryptionKeys(remaining);
@@ -124,13 +128,18 @@ public final class EncryptionKeys {
     private Key requireInstalled(byte[] key) {
         Key installed = keyOf(key);
         if (!keys.contains(installed))
-            throw new IllegalArgumentException("key is not in the keyring: install it first");
+            throw new CommandRejectedException(RejectionReason.CONFLICT, "key is not in the keyring: install it first");
         return installed;
     }
 
-    private static Key keyOf(byte[] key) {
+    /** Throws {@link IllegalArgumentException} unless the key has {@link #KEY_BYTES}. */
+    public static void checkLength(byte[] key) {
         if (key.length != KEY_BYTES)
             throw new IllegalArgumentException("key must be " + KEY_BYTES + " bytes: " + key.length);
+    }
+
+    private static Key keyOf(byte[] key) {
+        checkLength(key);
         return new Key(Hash.sha256().digest(key)[0] & 0xFF, new SecretKeySpec(key, "AES"));
     }
 }

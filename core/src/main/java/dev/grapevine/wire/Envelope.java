@@ -1,5 +1,7 @@
 package dev.grapevine.wire;
 
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import dev.grapevine.wire.ProcessSecret.Purpose;
 import java.nio.ByteBuffer;
@@ -112,7 +114,7 @@ public final class Envelope {
 
     /** Changes the keyring from the next packet on. This cannot turn encryption on or off. */
     public void changeKeys(UnaryOperator<EncryptionKeys> change) {
-        if (keys == null) throw new IllegalStateException("encryption is not enabled");
+        if (keys == null) throw new CommandRejectedException(RejectionReason.UNSUPPORTED, "encryption is not enabled");
         keys = change.apply(keys);
     }
 

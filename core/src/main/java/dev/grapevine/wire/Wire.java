@@ -179,4 +179,18 @@ public final class Wire {
             throw new MalformedPacketException(Reason.TRUNCATED, from.limit());
         }
     }
+
+    /**
+     * Throws {@link IllegalArgumentException} unless the text is 1 to {@code maxBytes} bytes of UTF-8.
+     *
+     * @param what such as {@code topic name}, for the error message
+     */
+    public static void checkName(String what, String text, int maxBytes) {
+        if (text == null) throw new NullPointerException(what + " must not be null");
+        int bytes = utf8Size(text);
+        if (bytes < 1 || bytes > maxBytes)
+            throw new IllegalArgumentException(what + " must be 1 to " + maxBytes + " bytes of UTF-8: " + bytes);
+        // Encoding would replace it, and the other members would see another name.
+        if (!isValidUnicode(text)) throw new IllegalArgumentException(what + " contains an unpaired surrogate");
+    }
 }

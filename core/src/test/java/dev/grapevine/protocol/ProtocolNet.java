@@ -3,6 +3,7 @@ package dev.grapevine.protocol;
 import dev.grapevine.coordinates.engine.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -439,7 +440,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         replies.put(id, reply);
         try {
             inject(node, new Input.CommandReceived<>(id, command));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | CommandRejectedException e) {
             replies.remove(id);
             reply.rejection = String.valueOf(e.getMessage());
         }
@@ -565,7 +566,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
                 observer.published(node.index, event);
             }
             case Effect.Complete<M>(long id, Object result) -> reply(id).result = result;
-            case Effect.Reject<M>(long id, String reason) -> reply(id).rejection = reason;
+            case Effect.Reject<M> reject -> reply(reject.id()).rejection = reject.message();
         }
     }
 

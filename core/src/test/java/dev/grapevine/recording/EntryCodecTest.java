@@ -10,6 +10,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.Secret;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -382,7 +383,7 @@ class EntryCodecTest {
         hashes.add(hash.of(new Effect.WriteStream(2, ByteBuffer.wrap(bytes))));
         hashes.add(hash.of(new Effect.EndStream(1)));
         hashes.add(hash.of(new Effect.CloseStream(1)));
-        hashes.add(hash.of(new Effect.Reject(1, "no")));
+        hashes.add(hash.of(new Effect.Reject(1, RejectionReason.CLOSED, "no")));
         hashes.add(hash.of(new Effect.Complete(1, "no")));
         hashes.add(hash.of(new Effect.Complete(1, List.of("no"))));
         assertThat(hashes).doesNotHaveDuplicates();

@@ -373,7 +373,7 @@ final class StateCluster {
                 if (command instanceof StateCommand.Write write && update.version() > 0)
                     history.recordWrite(update, replaced == null ? Entry.ABSENT : replaced, write.value() == null);
             }
-            case Effect.Reject<StateMessage>(long commandId, String reason) -> rejections.add(reason);
+            case Effect.Reject<StateMessage> reject -> rejections.add(reject.message());
         }
     }
 

@@ -3,6 +3,7 @@ package dev.grapevine.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.wire.Envelope.Binding;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
@@ -177,7 +178,7 @@ class EnvelopeTest {
         for (int i = 2; i <= EncryptionKeys.MAX_KEYS; i++) full = full.install(key(i));
         EncryptionKeys last = full;
         assertThatThrownBy(() -> last.install(key(99))).hasMessageContaining("at most 8 keys");
-        assertThatThrownBy(() -> envelope(false).changeKeys(none -> ring)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> envelope(false).changeKeys(none -> ring)).isInstanceOf(CommandRejectedException.class);
     }
 
     /** Returns the salt and nonce; the salt in bytes 4 to 9 determines the key. */

@@ -52,10 +52,9 @@ public interface Driver extends AutoCloseable {
     /**
      * Submits a command to the machine.
      *
-     * @return the machine's result. The future always completes, and never on the event loop. It fails with {@link
-     *     dev.grapevine.core.RejectedException} if the machine rejects the command, with {@link
-     *     IllegalArgumentException} if an argument exceeds a documented limit, and with {@link
-     *     java.util.concurrent.RejectedExecutionException} if the machine has stopped or the command queue is full
+     * @return the machine's result. The future always completes, and never on the event loop. It fails with a {@code
+     *     RejectedException} if the machine rejects the command or has stopped, or the command queue is full, and with the
+     *     machine's {@link IllegalArgumentException} if an argument exceeds a documented limit
      */
     CompletableFuture<Object> command(Command command);
 
@@ -123,6 +122,13 @@ public interface Driver extends AutoCloseable {
 
     /** Returns a new incomplete future on this driver's clock. */
     <T> CompletableFuture<T> promise();
+
+    /** Returns a {@link #promise} that has failed. */
+    default <T> CompletableFuture<T> failed(Throwable error) {
+        CompletableFuture<T> future = promise();
+        future.completeExceptionally(error);
+        return future;
+    }
 
     /** Returns the executor for application code and blocking work. Each task gets its own thread. */
     Executor executor();

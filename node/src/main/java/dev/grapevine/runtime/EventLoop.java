@@ -23,7 +23,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -121,7 +120,7 @@ public final class EventLoop implements AutoCloseable {
      * @param listener receives every event, in order, one at a time and never on the event loop; may block and may call
      *     the driver
      * @param observer observes the machine on the event loop
-     * @throws RejectedExecutionException if the event loop is closed
+     * @throws RuntimeException the settings' rejection, if the event loop is closed
      */
     public SocketDriver start(
             Machine machine,
@@ -135,7 +134,7 @@ public final class EventLoop implements AutoCloseable {
         ChangeNotifier signal = new ChangeNotifier();
         MachineRunner runner = new MachineRunner(this, machine, sockets, settings, counters, mailbox, observer, signal);
         SocketDriver driver = new SocketDriver(this, runner, settings, counters, sockets.address(), signal);
-        if (!submit(() -> add(driver))) throw new RejectedExecutionException(name + " is closed");
+        if (!submit(() -> add(driver))) throw settings.closed();
         return driver;
     }
 

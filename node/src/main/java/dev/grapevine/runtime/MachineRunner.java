@@ -7,7 +7,7 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
-import dev.grapevine.core.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.DeadlineHeap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,7 +15,6 @@ import java.nio.channels.DatagramChannel;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -158,7 +157,7 @@ final class MachineRunner implements LoopHandler {
     /** @param onDone gets the result or an exception, on the event loop */
     void command(Command command, @Nullable Consumer<Object> onDone) {
         if (!open) {
-            complete(onDone, new RejectedExecutionException(settings.name + " is closed"));
+            complete(onDone, settings.closed());
             return;
         }
         long id = ++lastCommandId;
@@ -244,8 +243,8 @@ final class MachineRunner implements LoopHandler {
                 observer.beforeCompletion();
                 complete(pendingCommands.remove(id), result);
             }
-            case Effect.Reject(long id, String reason) ->
-                complete(pendingCommands.remove(id), new RejectedException(reason));
+            case Effect.Reject(long id, RejectionReason reason, String message) ->
+                complete(pendingCommands.remove(id), settings.rejection(reason, message));
             case Effect.Resolve(String host, int port) -> loop.resolve(this, host, port);
         }
     }
@@ -265,8 +264,7 @@ final class MachineRunner implements LoopHandler {
         } catch (IOException e) {
             RuntimeLog.LOG.warn("{}: failed to close the TCP listener", settings.name, e);
         }
-        for (Consumer<Object> onDone : pendingCommands.values())
-            complete(onDone, new RejectedExecutionException(settings.name + " closed"));
+        for (Consumer<Object> onDone : pendingCommands.values()) complete(onDone, settings.closed());
         pendingCommands.clear();
     }
 }

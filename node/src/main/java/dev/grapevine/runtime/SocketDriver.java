@@ -2,13 +2,13 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
+import dev.grapevine.core.RejectionReason;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -149,9 +149,11 @@ public final class SocketDriver implements Driver {
         return result;
     }
 
-    private RejectedExecutionException rejection() {
-        return new RejectedExecutionException(settings.name
-                + (isOpen() ? ": command queue is full (" + settings.maxQueuedCommands + " pending)" : " is closed"));
+    private RuntimeException rejection() {
+        if (!isOpen()) return settings.closed();
+        return settings.rejection(
+                RejectionReason.OVERLOADED,
+                settings.name + ": command queue is full (" + settings.maxQueuedCommands + " pending)");
     }
 
     @Override

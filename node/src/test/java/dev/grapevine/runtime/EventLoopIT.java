@@ -3,11 +3,12 @@ package dev.grapevine.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
-import dev.grapevine.core.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -53,7 +54,7 @@ class EventLoopIT {
     }
 
     private static DriverSettings settings() {
-        return DriverSettings.named("toy");
+        return DriverSettings.named("toy", RejectedException::new);
     }
 
     private SocketDriver start(ScriptedMachine machine, DriverSettings settings) throws IOException {
@@ -429,7 +430,8 @@ class EventLoopIT {
                         future.join();
                         return false;
                     } catch (java.util.concurrent.CompletionException e) {
-                        return e.getCause() instanceof RejectedExecutionException;
+                        return e.getCause() instanceof RejectedException rejected
+                                && rejected.reason() == RejectionReason.OVERLOADED;
                     }
                 }))
                 .isNotEmpty();
@@ -449,7 +451,7 @@ class EventLoopIT {
         again.close();
         assertThatThrownBy(() -> driver.command(new ScriptedMachine.Perform(List.of(), 0))
                         .get())
-                .hasCauseInstanceOf(RejectedExecutionException.class);
+                .hasCauseInstanceOf(RejectedException.class);
         assertThat(driver.post(new ScriptedMachine.Perform(List.of(), 0))).isFalse();
     }
 

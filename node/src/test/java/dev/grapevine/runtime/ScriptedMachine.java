@@ -7,6 +7,7 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -83,7 +84,7 @@ final class ScriptedMachine implements Machine {
             case BusyWait(long nanos) -> {
                 long until = System.nanoTime() + nanos;
                 while (System.nanoTime() < until) Thread.onSpinWait();
-                effects.add(new Effect.Reject(id, "hogged"));
+                effects.add(new Effect.Reject(id, RejectionReason.OVERLOADED, "hogged"));
             }
             default -> throw new IllegalArgumentException("what is " + command);
         }

@@ -1,11 +1,13 @@
 package dev.grapevine.sim;
 
+import dev.grapevine.core.RejectionReason;
 import org.jspecify.annotations.Nullable;
 
 /** The eventual result of a command to a machine, completed while the simulation runs. */
 public final class CommandResult {
     private @Nullable Object result;
-    private @Nullable String rejectionReason;
+    private @Nullable RejectionReason rejectionReason;
+    private @Nullable String rejectionMessage;
     private @Nullable IllegalArgumentException invalidArgument;
     private Runnable callback = () -> {};
 
@@ -22,13 +24,18 @@ public final class CommandResult {
     public Object result() {
         if (result == null)
             throw new IllegalStateException(
-                    rejectionReason == null ? "the command is still pending" : "rejected: " + rejectionReason);
+                    rejectionReason == null ? "the command is still pending" : "rejected: " + rejectionMessage);
         return result;
     }
 
     /** Returns why the command was rejected, or null if it was not. */
-    public @Nullable String rejectionReason() {
+    public @Nullable RejectionReason rejectionReason() {
         return rejectionReason;
+    }
+
+    /** Returns the error message of a rejected command, otherwise null. */
+    public @Nullable String rejectionMessage() {
+        return rejectionMessage;
     }
 
     /** Returns the machine's exception if the command had an invalid argument, otherwise null. */
@@ -51,14 +58,15 @@ public final class CommandResult {
         callback.run();
     }
 
-    void reject(String reason) {
+    void reject(RejectionReason reason, String message) {
         if (isDone()) return;
         rejectionReason = reason;
+        rejectionMessage = message;
         callback.run();
     }
 
     void reject(IllegalArgumentException exception) {
         invalidArgument = exception;
-        reject(String.valueOf(exception.getMessage()));
+        reject(RejectionReason.INVALID, String.valueOf(exception.getMessage()));
     }
 }

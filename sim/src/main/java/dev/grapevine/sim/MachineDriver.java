@@ -5,6 +5,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +89,8 @@ final class MachineDriver {
         simulation.tcp().abandon(host, state == Host.State.CRASHED);
         List<CommandResult> aborted = new ArrayList<>();
         pendingCommands.values().removeIf(pending -> pending.host() == host && aborted.add(pending.reply()));
-        for (CommandResult reply : aborted) reply.reject("the machine on " + host + " has stopped");
+        for (CommandResult reply : aborted)
+            reply.reject(RejectionReason.CLOSED, "the machine on " + host + " has stopped");
     }
 
     void pause(Host host) {
@@ -134,7 +136,7 @@ final class MachineDriver {
 
     void submit(Host host, int epoch, QueuedCommand command) {
         if (!host.isUp() || host.epoch != epoch && host.boots > 1) {
-            command.reply().reject("no machine is running on " + host);
+            command.reply().reject(RejectionReason.CLOSED, "no machine is running on " + host);
             return;
         }
         pendingCommands.put(command.id(), new PendingCommand(host, command.reply()));
@@ -303,10 +305,10 @@ final class MachineDriver {
                 PendingCommand open = pendingCommands.remove(id);
                 if (open != null) open.reply().complete(result);
             }
-            case Effect.Reject(long id, String reason) -> {
-                simulation.hash().add(reason);
+            case Effect.Reject(long id, RejectionReason reason, String message) -> {
+                simulation.hash().add(message);
                 PendingCommand open = pendingCommands.remove(id);
-                if (open != null) open.reply().reject(reason);
+                if (open != null) open.reply().reject(reason, message);
             }
             case Effect.Resolve(String name, int port) -> {
                 Network network = simulation.network();

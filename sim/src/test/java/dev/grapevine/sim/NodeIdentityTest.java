@@ -80,7 +80,7 @@ class NodeIdentityTest {
         Host duplicate = add("n2");
         CommandResult joined = join(duplicate, sim.hosts().get(seed));
         sim.runFor(Duration.ofSeconds(3));
-        assertThat(joined.rejectionReason())
+        assertThat(joined.rejectionMessage())
                 .contains(duplicate.address().toString(), before.address().toString(), "name conflict");
         assertConverged();
         if (end.equals("LEAVE")) sim.command(duplicate, new MemberCommand.Leave());
@@ -110,7 +110,7 @@ class NodeIdentityTest {
         Host second = add("n2");
         CommandResult joined = join(second, first);
         sim.runFor(Duration.ofSeconds(3));
-        assertThat(joined.rejectionReason())
+        assertThat(joined.rejectionMessage())
                 .contains(first.address().toString(), second.address().toString(), "name conflict");
         assertThat(node(first).membership().conflictingMember()).isNull();
     }

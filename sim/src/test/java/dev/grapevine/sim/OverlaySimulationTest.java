@@ -150,7 +150,7 @@ class OverlaySimulationTest {
         for (double sum : sums) assertThat(sum).isCloseTo(60, within(0.6));
         CommandResult rejected = sim.command(sim.hosts().get(7), new StateCommand.TrackConvergence());
         sim.runFor(Duration.ofMillis(1));
-        assertThat(rejected.rejectionReason()).contains("not supported with a partial view");
+        assertThat(rejected.rejectionMessage()).contains("not supported with a partial view");
     }
 
     private double idleBytes() {

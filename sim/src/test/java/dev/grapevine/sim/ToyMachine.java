@@ -7,6 +7,7 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -89,7 +90,8 @@ final class ToyMachine implements Machine {
                 effects.add(new Effect.SendDatagram(to, ByteBuffer.allocate(bytes)));
                 effects.add(new Effect.Complete(id, bytes));
             }
-            case Input.CommandReceived(long id, Command other) -> effects.add(new Effect.Reject(id, "not " + other));
+            case Input.CommandReceived(long id, Command other) ->
+                effects.add(new Effect.Reject(id, RejectionReason.UNSUPPORTED, "not " + other));
             case Input.Tick() -> {
                 if (nowNanos >= nextRoundNanos) push(nowNanos, effects);
             }

@@ -750,6 +750,23 @@ class AgentIT {
     }
 
     @Test
+    void whatTheNodeRefusesAsAnArgumentIsABadRequest() throws Exception {
+        Agent a = start("a", Map.of());
+        String longName = "x".repeat(300);
+        Map.of("/v1/topics/" + longName, "", "/v1/queries/" + longName, "", "/v1/queries/q", "x".repeat(1025))
+                .forEach((path, body) -> {
+                    HttpRequest post =
+                            request(a, path).POST(BodyPublishers.ofString(body)).build();
+                    HttpResponse<String> response =
+                            http.sendAsync(post, BodyHandlers.ofString()).join();
+                    assertThat(response.statusCode()).as(path).isEqualTo(400);
+                    assertThat(response.body()).contains("bytes");
+                });
+        HttpRequest near = request(a, "/v1/catalog/nodes?near=" + longName).build();
+        assertThat(http.send(near, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
+    }
+
+    @Test
     void tracesTheDeliveryPathOfAMessage() throws Exception {
         Agent a = start("a", Map.of());
         start("b", Map.of());

@@ -58,16 +58,7 @@ class ArchitectureTest {
             entry("examples", Set.of("core", "node")),
             entry(
                     "cli",
-                    Set.of(
-                            "core",
-                            "node",
-                            "sim",
-                            "agent",
-                            "serf",
-                            "serf-agent",
-                            "redis",
-                            "cassandra",
-                            "bitcoin")));
+                    Set.of("core", "node", "sim", "agent", "serf", "serf-agent", "redis", "cassandra", "bitcoin")));
 
     private static final List<String> MODULES =
             ALLOWED_DEPENDENCIES.keySet().stream().sorted().toList();

@@ -1,10 +1,11 @@
 package dev.grapevine.testkit;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
-import dev.grapevine.core.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.runtime.Counter;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.MachineObserver;
@@ -23,7 +24,6 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -126,7 +126,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         time.check();
         CompletableFuture<Object> future = new VirtualFuture<>(time);
         if (stopped) {
-            future.completeExceptionally(new RejectedExecutionException(name + " is closed"));
+            future.completeExceptionally(closedError());
             return future;
         }
         pending.add(future);
@@ -143,18 +143,22 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         else future.complete(reply.result());
     }
 
+    private RejectedException closedError() {
+        return new RejectedException(RejectionReason.CLOSED, name + " is closed");
+    }
+
     private static Object outcome(CommandResult reply) {
-        String rejection = reply.rejectionReason();
+        RejectionReason rejection = reply.rejectionReason();
         if (rejection == null) return reply.result();
         IllegalArgumentException invalid = reply.invalidArgument();
-        return invalid == null ? new RejectedException(rejection) : invalid;
+        return invalid == null ? new RejectedException(rejection, String.valueOf(reply.rejectionMessage())) : invalid;
     }
 
     @Override
     public void submit(Supplier<Command> command, Consumer<Object> onDone) {
         time.check();
         if (stopped) {
-            onDone.accept(new RejectedExecutionException(name + " is closed"));
+            onDone.accept(closedError());
             return;
         }
         CompletableFuture<Object> future = new CompletableFuture<>();
@@ -226,8 +230,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         if (stopped) return;
         stopped = true;
         if (host.machine() == machine) simulation.crash(host);
-        for (CompletableFuture<Object> future : List.copyOf(pending))
-            future.completeExceptionally(new RejectedExecutionException(name + " is closed"));
+        for (CompletableFuture<Object> future : List.copyOf(pending)) future.completeExceptionally(closedError());
         pending.clear();
         closed.complete(null);
     }

@@ -1,8 +1,8 @@
 package dev.grapevine.history;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.Response;
 import dev.grapevine.RpcException;
-import dev.grapevine.core.RejectedException;
 import dev.grapevine.history.RpcWorkload.Ask;
 import dev.grapevine.history.RpcWorkload.AskOwner;
 import dev.grapevine.history.RpcWorkload.Flood;

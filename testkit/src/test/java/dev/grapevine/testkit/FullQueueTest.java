@@ -5,16 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RejectedException;
 import dev.grapevine.Ring;
-import dev.grapevine.runtime.Binding;
-import dev.grapevine.runtime.Driver;
-import dev.grapevine.runtime.Environment;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -28,32 +22,9 @@ class FullQueueTest {
 
     /** Adds a member whose queue is full while {@link #isFull} is set. */
     private Grapevine addOverloaded(SimulatedCluster cluster) {
-        Deployment<Environment> environments = cluster.deploy(node -> Environment.current());
-        Grapevine replaced = cluster.add();
-        VirtualHost host = (VirtualHost) environments.on(replaced);
-        replaced.kill();
-        cluster.runFor(Duration.ofMillis(1));
-        Environment environment = (name, bind, mode) -> proxy(Binding.class, (self, method, arguments) -> {
-            Object result = method.invoke(host, arguments);
-            return result instanceof Driver driver ? rejecting(driver) : result;
-        });
-        Grapevine node = environment.start(
-                () -> Grapevine.start(replaced.name(), cluster.node(0).address().toString()));
+        Grapevine node = OverloadedNode.addTo(cluster, () -> isFull);
         cluster.runFor(SETTLE_TIME);
         return node;
-    }
-
-    private Driver rejecting(Driver driver) {
-        return proxy(Driver.class, (self, method, arguments) -> switch (isFull ? method.getName() : "") {
-            case "read" -> throw new RejectedExecutionException("full");
-            case "command" -> CompletableFuture.failedFuture(new RejectedExecutionException("full"));
-            case "post" -> false;
-            default -> method.invoke(driver, arguments);
-        });
-    }
-
-    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
@@ -80,7 +51,7 @@ class FullQueueTest {
         isFull = true;
         assertThatThrownBy(() ->
                         node.rpc().method("h", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("")))
-                .isInstanceOf(RejectedExecutionException.class);
+                .isInstanceOf(RejectedException.class);
         isFull = false;
         node.rpc().method("h", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("here"));
         assertThat(cluster.node(0)

@@ -424,7 +424,7 @@ class RingTest {
                         .method("bad", Codec.STRING, Codec.STRING)
                         .requestOwner("k".repeat(2_000), "")
                         .join())
-                .hasMessageContaining("key must be at most 1024 bytes of UTF-8: 2000");
+                .hasMessageContaining("key must be 1 to 1024 bytes of UTF-8: 2000");
         assertThatThrownBy(() -> cluster.node(0)
                         .rpc()
                         .method("none", Codec.STRING, Codec.STRING)

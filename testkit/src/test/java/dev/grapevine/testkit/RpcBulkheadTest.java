@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RejectedException;
 import dev.grapevine.Response;
 import dev.grapevine.RpcException;
-import dev.grapevine.core.RejectedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RejectedException;
 import dev.grapevine.ReplicationResult;
 import dev.grapevine.Response;
 import dev.grapevine.Topic;
-import dev.grapevine.core.RejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.nio.file.Path;
@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
@@ -262,7 +261,7 @@ class SimulatedClusterTest {
         assertThatThrownBy(() -> a.awaitMembers(4, TIMEOUT))
                 .isInstanceOf(ClusterTimeoutException.class)
                 .hasMessageContaining("it sees 3");
-        assertThatThrownBy(() -> a.gossip(new byte[2 << 20]).join()).hasCauseInstanceOf(RejectedException.class);
+        assertThatThrownBy(() -> a.forceLeave("nobody").join()).hasCauseInstanceOf(RejectedException.class);
         assertThatThrownBy(() -> new CompletableFutureOf(a).never().get(1, TimeUnit.SECONDS))
                 .isInstanceOf(TimeoutException.class);
         assertThatThrownBy(() -> new CompletableFutureOf(a)
@@ -286,7 +285,7 @@ class SimulatedClusterTest {
         cluster.after(Duration.ofMillis(100), () -> cluster.crash(0));
         assertThatThrownBy(asked::join)
                 .isInstanceOf(CompletionException.class)
-                .hasCauseInstanceOf(RejectedExecutionException.class);
+                .hasCauseInstanceOf(RejectedException.class);
         CompletableFuture<Void> both = CompletableFuture.allOf(
                 cluster.node(1).gossip("1"), cluster.node(2).gossip("2"));
         cluster.await(both);

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RejectedException;
 import dev.grapevine.Subscription;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.core.RejectedException;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import java.time.Duration;

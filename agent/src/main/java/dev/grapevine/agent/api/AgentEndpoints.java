@@ -9,8 +9,6 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.net.InetAddress;
-import java.util.Objects;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -30,13 +28,9 @@ final class AgentEndpoints {
         String seed = request.pathParam();
         if (Address.parse(seed, 1) == null && !resolves(seed.replaceFirst(":[0-9]*$", "")))
             throw new HttpException(500, "unknown host: '" + seed + "'");
-        try {
-            node.join(seed).orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
-        } catch (CompletionException e) {
-            throw new HttpException(
-                    400,
-                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
-        }
+        HttpException.orBadRequest(() -> node.join(seed))
+                .orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join();
         if (node.liveMembers() == 1)
             throw new HttpException(500, "no response from " + seed + " yet; the agent keeps retrying");
         return Response.EMPTY;

@@ -123,9 +123,11 @@ final class GrapevineEndpoints {
 
     Response publish(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {
         String topic = requireName(request);
+        byte[] body = request.body();
         long publishedNanos = System.nanoTime();
-        Topic.Publication publication =
-                node.topic(topic, Codec.BYTES).publish(request.body()).get(10, TimeUnit.SECONDS);
+        Topic.Publication publication = HttpException.orBadRequest(
+                        () -> node.topic(topic, Codec.BYTES).publish(body))
+                .get(10, TimeUnit.SECONDS);
         if (!request.has("delivery")) return Response.EMPTY;
         Topic.Delivery delivery = publication.deliveredToAll().get(1, TimeUnit.MINUTES);
         return Response.json(new DeliveryReport(
@@ -133,8 +135,10 @@ final class GrapevineEndpoints {
     }
 
     Response query(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {
-        Query.Result<byte[]> result = node.query(requireName(request), Codec.BYTES, Codec.BYTES)
-                .send(request.body())
+        String name = requireName(request);
+        byte[] body = request.body();
+        Query.Result<byte[]> result = HttpException.orBadRequest(
+                        () -> node.query(name, Codec.BYTES, Codec.BYTES).send(body))
                 .get(1, TimeUnit.MINUTES);
         List<QueryResponse> responses = result.responses().stream()
                 .map(response ->

@@ -14,7 +14,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -65,7 +64,7 @@ final class KvEndpoints {
         });
     }
 
-    Response put(Request request) throws IOException, InterruptedException, TimeoutException {
+    Response put(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {
         rejectConsensusOptions(request);
         String key = request.pathParam();
         requireKey(key);
@@ -76,15 +75,12 @@ final class KvEndpoints {
             ByteBuffer stored = ByteBuffer.allocate(Long.BYTES + body.length)
                     .putLong(flags.isEmpty() ? 0 : Long.parseUnsignedLong(flags))
                     .put(body);
-            (ttl == null ? map.put(key, stored.array()) : map.put(key, stored.array(), ttl))
+            HttpException.orBadRequest(
+                            () -> ttl == null ? map.put(key, stored.array()) : map.put(key, stored.array(), ttl))
                     .get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             onChanged(key);
         } catch (NumberFormatException e) {
             throw new HttpException(400, "flags must be an unsigned 64-bit integer: '" + flags + "'");
-        } catch (ExecutionException e) {
-            throw new HttpException(
-                    400,
-                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
         }
         return Consul.json(true);
     }
@@ -99,7 +95,7 @@ final class KvEndpoints {
         rejectConsensusOptions(request);
         if (!request.has("recurse")) requireKey(request.pathParam());
         for (String key : request.has("recurse") ? map.keys(request.pathParam()) : Set.of(request.pathParam())) {
-            map.remove(key).get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            HttpException.orBadRequest(() -> map.remove(key)).get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             onChanged(key);
         }
         return Consul.json(true);

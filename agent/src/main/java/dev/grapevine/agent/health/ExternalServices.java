@@ -69,7 +69,7 @@ public final class ExternalServices {
 
         // What is left of an earlier host of this name, after a write that raced with its deregistration.
         if (!isKnown) for (ExternalRecord record : existing) await(hosts.remove(host, record));
-        for (ExternalRecord record : records) await(hosts.put(host, record));
+        for (ExternalRecord record : records) await(HttpException.orBadRequest(() -> hosts.put(host, record)));
         flush();
     }
 

@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,7 +77,8 @@ final class ServicePublisher {
     private void write(String id) {
         Service service = published.get(id);
         warnOnFailure(
-                "service " + id, service == null ? registry.deregister(id) : registry.registerUntilRestart(service));
+                "service " + id,
+                () -> service == null ? registry.deregister(id) : registry.registerUntilRestart(service));
     }
 
     synchronized void publishNodeChecks(List<Check> checks) {
@@ -86,13 +89,18 @@ final class ServicePublisher {
         if (nodeChecks != null && Health.of(nodeChecks) != carrier.health())
             LOG.info("node {} is {}", node, carrier.health());
         nodeChecks = fitted;
-        warnOnFailure("the node's checks", registry.setNodeChecks(fitted));
+        warnOnFailure("the node's checks", () -> registry.setNodeChecks(fitted));
     }
 
-    private static void warnOnFailure(String subject, CompletableFuture<WriteResult> write) {
-        write.whenComplete((result, failure) -> {
-            if (failure != null) LOG.warn("cannot publish {}: {}", subject, failure.toString());
-        });
+    private static void warnOnFailure(String subject, Supplier<CompletableFuture<WriteResult>> write) {
+        Consumer<Throwable> warn = failure -> LOG.warn("cannot publish {}: {}", subject, failure.toString());
+        try {
+            write.get().whenComplete((result, failure) -> {
+                if (failure != null) warn.accept(failure);
+            });
+        } catch (IllegalArgumentException tooLarge) {
+            warn.accept(tooLarge);
+        }
     }
 
     /** Corrects what the cluster still attributes to this node from a previous run, now and whenever it reappears. */
@@ -112,6 +120,6 @@ final class ServicePublisher {
 
     private synchronized void reconcileNodeChecks() {
         if (nodeChecks != null && !nodeChecks.equals(registry.nodeChecks(node)))
-            warnOnFailure("the node's checks", registry.setNodeChecks(nodeChecks));
+            warnOnFailure("the node's checks", () -> registry.setNodeChecks(nodeChecks));
     }
 }

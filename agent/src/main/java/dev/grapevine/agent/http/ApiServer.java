@@ -1,5 +1,6 @@
 package dev.grapevine.agent.http;
 
+import dev.grapevine.GrapevineException;
 import dev.grapevine.core.Address;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
@@ -12,6 +13,8 @@ import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -165,6 +168,9 @@ public final class ApiServer implements AutoCloseable {
     private static Response toResponse(Exception failure, Context context) {
         if (failure instanceof HttpException error) return Response.text(error.status, error.getMessage() + "\n");
         if (failure instanceof InterruptedException) return Response.text(503, "shutting down\n");
+        boolean isWrapped = failure instanceof ExecutionException || failure instanceof CompletionException;
+        if ((isWrapped ? failure.getCause() : failure) instanceof GrapevineException error)
+            return Response.text(HttpException.statusOf(error), error.getMessage() + "\n");
         LOG.warn("{} {} failed", context.method(), context.path(), failure);
         return Response.text(500, failure + "\n");
     }

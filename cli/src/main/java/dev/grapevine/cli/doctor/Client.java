@@ -1,5 +1,6 @@
 package dev.grapevine.cli.doctor;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
@@ -67,7 +68,11 @@ final class Client implements AutoCloseable {
                 NodeMachine.PROTOCOL,
                 NodeMachine.PROTOCOL);
         loop = EventLoop.start("doctor");
-        driver = loop.start(new ClientMachine(config, self), sockets, DriverSettings.named("doctor"), event -> {});
+        driver = loop.start(
+                new ClientMachine(config, self),
+                sockets,
+                DriverSettings.named("doctor", RejectedException::new),
+                event -> {});
     }
 
     /** Returns the port on which this client answers UDP and TCP probes. */

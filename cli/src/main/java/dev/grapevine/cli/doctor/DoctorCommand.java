@@ -78,6 +78,8 @@ public final class DoctorCommand implements Callable<Integer> {
         List<byte[]> loaded = keys.load(output);
         if (loaded.isEmpty()) return null;
         return output.validated(() -> {
+            if (loaded.size() > EncryptionKeys.MAX_KEYS)
+                throw new IllegalArgumentException("a keyring holds at most " + EncryptionKeys.MAX_KEYS + " keys");
             EncryptionKeys keyring = EncryptionKeys.of(loaded.getFirst());
             for (byte[] key : loaded) keyring = keyring.install(key);
             return keyring;

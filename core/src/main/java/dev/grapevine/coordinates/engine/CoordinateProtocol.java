@@ -2,6 +2,8 @@ package dev.grapevine.coordinates.engine;
 
 import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.Protocol;
@@ -115,7 +117,8 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
 
     private void checkCapacity() {
         if (pending.size() >= MAX_PENDING)
-            throw new IllegalArgumentException("too many pending RTT estimates: the limit is " + MAX_PENDING);
+            throw new CommandRejectedException(
+                    RejectionReason.OVERLOADED, "too many pending RTT estimates: the limit is " + MAX_PENDING);
     }
 
     private void request(Address peer, ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
@@ -129,7 +132,8 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
 
     private Member requestCoordinateOf(String name, ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
         Member member = context.member(name);
-        if (member == null || !member.isLive()) throw new IllegalArgumentException("unknown or failed member: " + name);
+        if (member == null || !member.isLive())
+            throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown or failed member: " + name);
         if (!isSelf(member, context)) request(member.address(), context, effects);
         return member;
     }
@@ -162,7 +166,8 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
             }
             if (!estimate.hasTimedOut(context)) return false;
             String unresponsive = (first == null ? estimate.source : estimate.target).name();
-            effects.add(new Effect.Reject<>(estimate.command, "no coordinate received from " + unresponsive));
+            effects.add(new Effect.Reject<>(
+                    estimate.command, RejectionReason.UNAVAILABLE, "no coordinate received from " + unresponsive));
             return true;
         });
     }

@@ -5,6 +5,8 @@ import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.transport.PathStatus;
@@ -318,11 +320,12 @@ public final class Transport {
     /**
      * Starts a {@link CheckPath} command.
      *
-     * @throws IllegalStateException if too many are running
+     * @throws CommandRejectedException if too many are running
      */
     public void checkPath(long id, CheckPath command) {
         if (!checkPath(command.address(), path -> context.effects.add(new Effect.Complete(id, path))))
-            throw new IllegalStateException("too many path checks at once: the limit is " + Diagnoses.MAX_RUNNING);
+            throw new CommandRejectedException(
+                    RejectionReason.OVERLOADED, "too many path checks at once: the limit is " + Diagnoses.MAX_RUNNING);
     }
 
     /** Like a {@link CheckPath} command, with a callback during a later input. Returns false if too many are running. */
@@ -382,7 +385,7 @@ public final class Transport {
      * Changes the keyring from the next packet on.
      *
      * @param changesPrimary whether every member is known to have the primary key, so that all sessions switch to it
-     * @throws IllegalStateException if this node has no key
+     * @throws CommandRejectedException if this node has no key
      */
     public void changeKeys(UnaryOperator<EncryptionKeys> change, boolean changesPrimary) {
         context.keyedEnvelope().changeKeys(change);

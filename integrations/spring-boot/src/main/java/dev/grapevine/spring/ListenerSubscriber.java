@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RejectedException;
 import dev.grapevine.Topic;
 import dev.grapevine.jackson.JacksonCodec;
 import java.lang.reflect.Method;
@@ -44,7 +45,7 @@ final class ListenerSubscriber implements SmartInitializingSingleton {
             listeners.forEach((method, listener) -> {
                 try {
                     subscribe(name, type, method, environment.resolveRequiredPlaceholders(listener.value()));
-                } catch (IllegalArgumentException | IllegalStateException e) {
+                } catch (IllegalArgumentException | IllegalStateException | RejectedException e) {
                     throw new IllegalStateException(
                             "@GrapevineListener " + type.getName() + "." + method.getName() + ": " + e.getMessage(), e);
                 }

@@ -14,6 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -136,14 +137,22 @@ final class ServiceRegistrar
         if (next == null) {
             node.services().deregister(local.name());
         } else {
-            node.services().registerUntilRestart(next).exceptionally(error -> {
-                LOG.error("Cannot register the service {}", local.name(), error);
-                return null;
-            });
+            register(next);
             if (registered == null) registrationListeners.forEach(checker::execute);
             wasRegistered = true;
         }
         registered = next;
+    }
+
+    private void register(Service service) {
+        Consumer<Throwable> log = error -> LOG.error("Cannot register the service {}", local.name(), error);
+        try {
+            node.services().registerUntilRestart(service).whenComplete((write, error) -> {
+                if (error != null) log.accept(error);
+            });
+        } catch (IllegalArgumentException tooLarge) {
+            log.accept(tooLarge);
+        }
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -216,12 +217,16 @@ final class BitcoinMachine implements Machine {
                 if (context.settings.listenOnly) complete(id, context.observer.report());
                 else
                     context.add(new Effect.Reject(
-                            id, "only a node that is set to listenOnly asks its peers for their tips"));
+                            id,
+                            RejectionReason.UNSUPPORTED,
+                            "only a node that is set to listenOnly asks its peers for their tips"));
             }
             case BitcoinCommand.Newest(int limit) -> complete(id, context.propagation.newest(limit));
             case BitcoinCommand.Trace(Hash hash) -> {
                 Propagation propagation = context.propagation.find(hash);
-                if (propagation == null) context.add(new Effect.Reject(id, hash + " was not announced recently"));
+                if (propagation == null)
+                    context.add(
+                            new Effect.Reject(id, RejectionReason.UNAVAILABLE, hash + " was not announced recently"));
                 else complete(id, propagation);
             }
         }
@@ -233,6 +238,7 @@ final class BitcoinMachine implements Machine {
 
     /** Completes the command, or rejects it if {@code error} is not null. */
     private void complete(long id, @Nullable String error) {
-        context.add(error == null ? new Effect.Complete(id, true) : new Effect.Reject(id, error));
+        context.add(
+                error == null ? new Effect.Complete(id, true) : new Effect.Reject(id, RejectionReason.INVALID, error));
     }
 }

@@ -157,7 +157,7 @@ class BitcoinMachineTest {
         Transaction child = Fixtures.spend(parent, 1, 1, 1_000);
         assertThat(sim.command(all.get(3), new BitcoinCommand.Send(child))).satisfies(reply -> {
             run(1);
-            assertThat(reply.rejectionReason()).contains("unknown");
+            assertThat(reply.rejectionMessage()).contains("unknown");
         });
         sim.command(all.get(3), new BitcoinCommand.Send(parent));
         sim.command(all.get(3), new BitcoinCommand.Send(child));

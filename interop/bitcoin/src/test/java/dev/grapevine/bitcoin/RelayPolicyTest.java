@@ -75,7 +75,7 @@ class RelayPolicyTest {
         open.send(source, new Message.Inv(List.of(new InventoryVector(InventoryVector.TX, transaction.id()))));
         open.run(10);
         open.send(source, new Message.TransactionData(transaction));
-        assertThat(open.execute(relay, new BitcoinCommand.Send(transaction)).rejectionReason())
+        assertThat(open.execute(relay, new BitcoinCommand.Send(transaction)).rejectionMessage())
                 .contains("without a validator");
         open.run(60);
         assertThat(source.received(Message.Version.class)).singleElement().matches(version -> !version.relay());
@@ -95,7 +95,7 @@ class RelayPolicyTest {
 
     private String offer(Host relay, Transaction transaction) {
         var result = net.execute(relay, new BitcoinCommand.Send(transaction));
-        return Objects.requireNonNullElse(result.rejectionReason(), "accepted");
+        return Objects.requireNonNullElse(result.rejectionMessage(), "accepted");
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.grapevine.serf;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
+import dev.grapevine.core.RejectionReason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -168,7 +169,7 @@ final class Joiner {
             // After a leave intent, peers would treat a join intent as a rejoin and then report a failure.
             if (!context.leaveCoordinator.isLeaving()) context.broadcastJoin(JOIN_LTIME_OFFSET);
             context.complete(attempt.id, new SerfCommand.Joined(attempt.reached, List.copyOf(attempt.failures)));
-        } else context.reject(attempt.id, summary(attempt.failures));
+        } else context.reject(attempt.id, RejectionReason.UNAVAILABLE, summary(attempt.failures));
         nextCommand();
     }
 

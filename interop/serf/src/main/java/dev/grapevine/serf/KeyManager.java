@@ -1,5 +1,6 @@
 package dev.grapevine.serf;
 
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.SerfMessage;
@@ -38,12 +39,12 @@ final class KeyManager {
         SerfCommand.Query query = SerfCommand.Query.toAll(name, new SerfMessage.KeyRequest(key).encode());
         // A node that misses a new key is cut off as soon as the key is used, so resend the query directly to every
         // node that has not responded.
-        String error = context.queries.send(
+        CommandRejectedException error = context.queries.send(
                 query,
                 collector,
                 started -> context.timers.set(
                         new Timer.QueryResend(started), context.now() + context.queries.defaultTimeoutNanos() / 4));
-        if (error != null) context.reject(id, error);
+        if (error != null) context.reject(id, error.reason(), error.getMessage());
     }
 
     /** Collects the responses to one key query. */

@@ -1,5 +1,6 @@
 package dev.grapevine.serf;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.SerfMessage;
 import java.util.LinkedHashMap;
@@ -89,7 +90,7 @@ final class LeaveCoordinator {
         }
         long operation = trackBroadcast(
                 () -> context.complete(id, SerfCommand.Done.DONE),
-                () -> context.reject(id, "timed out broadcasting node removal"));
+                () -> context.reject(id, RejectionReason.UNAVAILABLE, "timed out broadcasting node removal"));
         context.intentQueue.add(intent.encode(), null, () -> finished(operation));
     }
 
@@ -98,7 +99,7 @@ final class LeaveCoordinator {
      */
     void leave(long id) {
         if (phase != Phase.ACTIVE) {
-            context.reject(id, "Leave already in progress");
+            context.reject(id, RejectionReason.CLOSED, "Leave already in progress");
             return;
         }
         leaveCommand = id;

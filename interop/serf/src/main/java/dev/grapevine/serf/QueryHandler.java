@@ -1,5 +1,7 @@
 package dev.grapevine.serf;
 
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.types.Bytes;
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * serf/serf.go, Query, handleQuery.
  */
 final class QueryHandler {
+    private static final String RESPONSE_FAILED = "failed to respond to key query: ";
+
     /** Limit on received queries that are waiting for a response. */
     private static final int MAX_INBOUND = 4096;
 
@@ -61,28 +65,15 @@ final class QueryHandler {
 
     /** Sends a query and returns null, or returns an error. {@code onStarted} receives the key before any response. */
     @Nullable
-    String send(SerfCommand.Query query, Listener listener, Consumer<QueryKey> onStarted) {
-        if (context.settings.protocol < 4) return "Feature not supported";
-        List<Bytes> filters = new ArrayList<>();
-        if (!query.filterNodes().isEmpty()) filters.add(new QueryFilter.Nodes(query.filterNodes()).encode());
-        query.filterTags().forEach((tag, expr) -> filters.add(new QueryFilter.Tag(tag, expr).encode()));
+    CommandRejectedException send(SerfCommand.Query query, Listener listener, Consumer<QueryKey> onStarted) {
+        if (context.settings.protocol < 4)
+            return new CommandRejectedException(RejectionReason.UNSUPPORTED, "Feature not supported");
         long timeout = query.timeoutNanos() > 0 ? query.timeoutNanos() : defaultTimeoutNanos();
-        NodeAddress local = context.settings.address;
-        SerfMessage.Query message = new SerfMessage.Query(
-                context.queryClock.time(),
-                query.id() > 0 ? query.id() : context.random.nextInt(Integer.MAX_VALUE),
-                local.ip(),
-                local.port(),
-                context.settings.name,
-                filters.isEmpty() ? null : filters,
-                query.requestAck() ? SerfMessage.QUERY_FLAG_ACK : 0,
-                query.relayFactor(),
-                timeout,
-                query.name(),
-                query.payload());
+        long id = query.id() > 0 ? query.id() : context.random.nextInt(Integer.MAX_VALUE);
+        SerfMessage.Query message = message(context.settings, query, context.queryClock.time(), id, timeout);
+        String error = sizeError(context.settings, message);
+        if (error != null) return new CommandRejectedException(RejectionReason.LIMIT_EXCEEDED, error);
         Bytes encoded = message.encode();
-        int limit = context.settings.querySizeLimit;
-        if (encoded.size() > limit) return "query exceeds limit of " + limit + " bytes";
         QueryKey key = new QueryKey(message.lTime(), message.id());
         outbound.put(key, new OutboundQuery(encoded, listener, new LinkedHashSet<>(), new LinkedHashSet<>()));
         context.timers.set(new Timer.QueryEnd(key), context.now() + timeout);
@@ -90,6 +81,42 @@ final class QueryHandler {
         receive(message, false);
         context.queryQueue.add(encoded, null, null);
         return null;
+    }
+
+    static SerfMessage.Query message(
+            SerfSettings settings, SerfCommand.Query query, long lTime, long id, long timeoutNanos) {
+        List<Bytes> filters = new ArrayList<>();
+        if (!query.filterNodes().isEmpty()) filters.add(new QueryFilter.Nodes(query.filterNodes()).encode());
+        query.filterTags().forEach((tag, expr) -> filters.add(new QueryFilter.Tag(tag, expr).encode()));
+        return new SerfMessage.Query(
+                lTime,
+                id,
+                settings.address.ip(),
+                settings.address.port(),
+                settings.name,
+                filters.isEmpty() ? null : filters,
+                query.requestAck() ? SerfMessage.QUERY_FLAG_ACK : 0,
+                query.relayFactor(),
+                timeoutNanos,
+                query.name(),
+                query.payload());
+    }
+
+    /** Returns Serf's error if the query is too large, otherwise null. */
+    static @Nullable String sizeError(SerfSettings settings, SerfMessage.Query query) {
+        int limit = settings.querySizeLimit;
+        return query.encode().size() > limit ? "query exceeds limit of " + limit + " bytes" : null;
+    }
+
+    /** Returns Serf's error if the response is too large, otherwise null. */
+    static @Nullable String sizeError(SerfSettings settings, QueryKey key, @Nullable Bytes payload) {
+        int limit = settings.queryResponseSizeLimit;
+        int size = response(settings, key, payload).encode().size();
+        return size > limit ? RESPONSE_FAILED + "response exceeds limit of " + limit + " bytes" : null;
+    }
+
+    private static SerfMessage.QueryResponse response(SerfSettings settings, QueryKey key, @Nullable Bytes payload) {
+        return new SerfMessage.QueryResponse(key.lTime(), key.id(), settings.name, 0, payload);
     }
 
     void onTimeout(QueryKey key) {
@@ -195,20 +222,21 @@ final class QueryHandler {
 
     /** Responds to a query, at most once. Returns null on success, otherwise the error. */
     @Nullable
-    String respond(QueryKey key, @Nullable Bytes payload) {
+    CommandRejectedException respond(QueryKey key, @Nullable Bytes payload) {
         SerfMessage.Query query = inbound.get(key);
-        if (query == null) return responded.contains(key) ? "response already sent" : "response is past the deadline";
-        SerfMessage.QueryResponse response =
-                new SerfMessage.QueryResponse(query.lTime(), query.id(), context.settings.name, 0, payload);
-        int size = response.encode().size();
-        int limit = context.settings.queryResponseSizeLimit;
-        if (size > limit) return "response exceeds limit of " + limit + " bytes";
+        if (query == null)
+            return responded.contains(key)
+                    ? new CommandRejectedException(RejectionReason.CONFLICT, RESPONSE_FAILED + "response already sent")
+                    : new CommandRejectedException(
+                            RejectionReason.EXPIRED, RESPONSE_FAILED + "response is past the deadline");
+        String error = sizeError(context.settings, key, payload);
+        if (error != null) return new CommandRejectedException(RejectionReason.LIMIT_EXCEEDED, error);
         inbound.remove(key);
         context.timers.cancel(new Timer.ResponseDeadline(key));
         responded.add(key);
         if (responded.size() > MAX_INBOUND)
             responded.remove(responded.iterator().next());
-        reply(query, response);
+        reply(query, response(context.settings, key, payload));
         return null;
     }
 

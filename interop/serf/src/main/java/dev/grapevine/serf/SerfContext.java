@@ -2,6 +2,7 @@ package dev.grapevine.serf;
 
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
@@ -146,8 +147,8 @@ final class SerfContext {
         effects.add(new Effect.Complete(id, result));
     }
 
-    void reject(long id, String reason) {
-        effects.add(new Effect.Reject(id, reason));
+    void reject(long id, RejectionReason reason, String message) {
+        effects.add(new Effect.Reject(id, reason, message));
     }
 
     /**

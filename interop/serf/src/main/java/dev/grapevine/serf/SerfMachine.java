@@ -4,6 +4,8 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.TagCodec;
 import java.util.LinkedHashMap;
@@ -38,6 +40,28 @@ public final class SerfMachine implements Machine {
         context = new SerfContext(settings, random);
     }
 
+    /**
+     * Checks what can be checked of a command's size without the machine's state, so that any thread may call this.
+     * Serf's limits apply after encoding, and a Lamport time takes one to nine bytes: an event or query that just passes
+     * may still be rejected with {@link RejectionReason#LIMIT_EXCEEDED}.
+     *
+     * @throws IllegalArgumentException if an event, a query, a response or tags exceed their limit
+     */
+    public void checkSize(SerfCommand command) {
+        SerfSettings settings = context.settings;
+        String error = switch (command) {
+            case SerfCommand.SendUserEvent event -> UserEventHandler.sizeError(settings, event, 0);
+            case SerfCommand.Query query ->
+                QueryHandler.sizeError(
+                        settings, QueryHandler.message(settings, query, 0, query.id(), query.timeoutNanos()));
+            case SerfCommand.Respond(QueryKey key, Bytes payload) -> QueryHandler.sizeError(settings, key, payload);
+            case SerfCommand.SetTags(Map<String, String> newTags) ->
+                TagCodec.encode(newTags, settings.protocol).size() > TagCodec.MAX_BYTES ? tagsTooLargeMessage() : null;
+            default -> null;
+        };
+        if (error != null) throw new IllegalArgumentException(error);
+    }
+
     private static String tagsTooLargeMessage() {
         return "Encoded length of tags exceeds limit of " + TagCodec.MAX_BYTES + " bytes";
     }
@@ -47,7 +71,7 @@ public final class SerfMachine implements Machine {
         context.begin(nowNanos, effects);
         if (context.leaveCoordinator.hasLeft()) {
             if (input instanceof Input.CommandReceived(long id, SerfCommand command) && !handleReadOnly(id, command))
-                context.reject(id, "this node has left or was stopped");
+                context.reject(id, RejectionReason.CLOSED, "this node has left or was stopped");
             return;
         }
         if (!started) start();
@@ -132,7 +156,8 @@ public final class SerfMachine implements Machine {
         if (handleReadOnly(id, command)) return;
         switch (command) {
             case SerfCommand.Join join -> {
-                if (context.leaveCoordinator.isLeaving()) context.reject(id, "Serf can't Join after Leave or Shutdown");
+                if (context.leaveCoordinator.isLeaving())
+                    context.reject(id, RejectionReason.CLOSED, "Serf can't Join after Leave or Shutdown");
                 else context.joiner.join(id, join);
             }
             case SerfCommand.Leave() -> {
@@ -145,9 +170,9 @@ public final class SerfMachine implements Machine {
             case SerfCommand.SendUserEvent event -> context.events.send(id, event);
             case SerfCommand.Query query -> sendQuery(id, query);
             case SerfCommand.Respond(QueryKey key, Bytes payload) -> {
-                String error = context.queries.respond(key, payload);
+                CommandRejectedException error = context.queries.respond(key, payload);
                 if (error == null) context.complete(id, SerfCommand.Done.DONE);
-                else context.reject(id, "failed to respond to key query: " + error);
+                else context.reject(id, error.reason(), error.getMessage());
             }
             case SerfCommand.InstallKey(Bytes key) -> context.keyManager.broadcastQuery(id, KeyManager.INSTALL, key);
             case SerfCommand.UseKey(Bytes key) -> context.keyManager.broadcastQuery(id, KeyManager.USE, key);
@@ -192,17 +217,17 @@ public final class SerfMachine implements Machine {
                 context.publish(new SerfEvent.QueryDone(key));
             }
         };
-        String error = context.queries.send(query, listener, key -> {
+        CommandRejectedException error = context.queries.send(query, listener, key -> {
             long deadline = context.timers.deadlineNanos(new Timer.QueryEnd(key));
             context.complete(id, new SerfCommand.QueryStarted(key, deadline));
         });
-        if (error != null) context.reject(id, error);
+        if (error != null) context.reject(id, error.reason(), error.getMessage());
     }
 
     private void setTags(long id, Map<String, String> newTags) {
         Bytes meta = TagCodec.encode(newTags, context.settings.protocol);
         if (meta.size() > TagCodec.MAX_BYTES) {
-            context.reject(id, tagsTooLargeMessage());
+            context.reject(id, RejectionReason.LIMIT_EXCEEDED, tagsTooLargeMessage());
             return;
         }
         tags = newTags;

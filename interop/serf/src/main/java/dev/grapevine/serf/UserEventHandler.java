@@ -1,5 +1,6 @@
 package dev.grapevine.serf;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.PushPullState;
 import dev.grapevine.serf.wire.SerfMessage;
@@ -8,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends and receives user events, and buffers recent ones for push/pull. Source: hashicorp/serf, serf/serf.go,
@@ -33,22 +35,30 @@ final class UserEventHandler {
         minTime = Math.max(minTime, lTime);
     }
 
-    void send(long id, SerfCommand.SendUserEvent command) {
-        int limit = context.settings.userEventSizeLimit;
+    /** Returns Serf's error if the event is too large at this Lamport time, otherwise null. */
+    static @Nullable String sizeError(SerfSettings settings, SerfCommand.SendUserEvent command, long lTime) {
+        int limit = settings.userEventSizeLimit;
         int rawSize = command.name().getBytes(StandardCharsets.UTF_8).length
                 + (command.payload() == null ? 0 : command.payload().size());
-        if (rawSize > limit) {
-            context.reject(id, "user event exceeds configured limit of " + limit + " bytes before encoding");
-            return;
-        }
+        if (rawSize > limit) return "user event exceeds configured limit of " + limit + " bytes before encoding";
+        if (message(command, lTime).encode().size() > limit)
+            return "encoded user event exceeds configured limit of " + limit + " bytes after encoding";
+        return null;
+    }
+
+    private static SerfMessage.UserEvent message(SerfCommand.SendUserEvent command, long lTime) {
+        return new SerfMessage.UserEvent(lTime, command.name(), command.payload(), command.coalesce());
+    }
+
+    void send(long id, SerfCommand.SendUserEvent command) {
         long lTime = context.eventClock.time();
-        SerfMessage.UserEvent event =
-                new SerfMessage.UserEvent(lTime, command.name(), command.payload(), command.coalesce());
-        Bytes encoded = event.encode();
-        if (encoded.size() > limit) {
-            context.reject(id, "encoded user event exceeds configured limit of " + limit + " bytes after encoding");
+        String error = sizeError(context.settings, command, lTime);
+        if (error != null) {
+            context.reject(id, RejectionReason.LIMIT_EXCEEDED, error);
             return;
         }
+        SerfMessage.UserEvent event = message(command, lTime);
+        Bytes encoded = event.encode();
         context.eventClock.increment();
         receive(event);
         if (encoded.size() <= context.memberlist.maxUserBytes()) context.eventQueue.add(encoded, null, null);

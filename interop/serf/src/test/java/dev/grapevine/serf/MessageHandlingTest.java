@@ -9,6 +9,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.Message;
@@ -457,7 +458,8 @@ class MessageHandlingTest {
     void rejectsOversizedTags() {
         command(new SerfCommand.SetTags(Map.of("k", "v".repeat(600))));
         assertThat(effects.list())
-                .contains(new Effect.Reject(commands, "Encoded length of tags exceeds limit of 512 bytes"));
+                .contains(new Effect.Reject(
+                        commands, RejectionReason.LIMIT_EXCEEDED, "Encoded length of tags exceeds limit of 512 bytes"));
     }
 
     @Test
@@ -498,7 +500,8 @@ class MessageHandlingTest {
     void protocolThreeCannotSendQueries() {
         machine = machine(TestCluster.settings("n1", TestCluster.address(1)).protocol(3));
         command(SerfCommand.Query.toAll("load", null));
-        assertThat(effects.list()).contains(new Effect.Reject(commands, "Feature not supported"));
+        assertThat(effects.list())
+                .contains(new Effect.Reject(commands, RejectionReason.UNSUPPORTED, "Feature not supported"));
     }
 
     @Test

@@ -247,7 +247,7 @@ final class TestCluster {
             }
             case Effect.Publish(Event event) -> from.events.add((SerfEvent) event);
             case Effect.Complete(long id, Object result) -> from.results.put(id, result);
-            case Effect.Reject(long id, String reason) -> from.rejections.put(id, reason);
+            case Effect.Reject reject -> from.rejections.put(reject.id(), reject.message());
             case Effect.Resolve(String host, int port) ->
                 at(nowNanos + MILLI, () -> handle(from, new Input.Resolved(host, port, List.of())));
         }

@@ -217,7 +217,7 @@ public final class Replay {
             case Effect.CloseStream(long stream) -> "close stream " + stream;
             case Effect.Publish(var event) -> "publish " + event.getClass().getSimpleName();
             case Effect.Complete(long id, var result) -> "complete command " + id;
-            case Effect.Reject(long id, String reason) -> "reject command " + id + ": " + reason;
+            case Effect.Reject reject -> "reject command " + reject.id() + ": " + reject.message();
             case Effect.Resolve(String host, int port) -> "resolve " + host;
         };
     }

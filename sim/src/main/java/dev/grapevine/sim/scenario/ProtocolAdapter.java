@@ -5,6 +5,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -45,6 +46,7 @@ final class ProtocolAdapter implements Machine {
             if (translated == null) {
                 effects.add(new Effect.Reject(
                         id,
+                        RejectionReason.UNSUPPORTED,
                         protocol.name() + " does not support "
                                 + command.getClass().getSimpleName()));
                 return;

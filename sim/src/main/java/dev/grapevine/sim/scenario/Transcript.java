@@ -65,7 +65,7 @@ public final class Transcript implements Observer {
             case Effect.OpenStream(long stream, Address to, long timeout) ->
                 line(atNanos, host, "opens stream " + stream + " to " + name(to));
             case Effect.Publish(Event event) -> line(atNanos, host, "* " + describe(event));
-            case Effect.Reject(long id, String reason) -> line(atNanos, host, "rejects: " + reason);
+            case Effect.Reject reject -> line(atNanos, host, "rejects: " + reject.message());
             default -> {} // the receiver of a stream shows what was written
         }
     }

@@ -2,6 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.cassandra.engine.MemberMachine;
 import dev.grapevine.cassandra.engine.MemberSettings;
 import dev.grapevine.core.Address;
@@ -37,7 +38,7 @@ class CassandraTlsIT {
         SocketDriver host = loop.start(
                 tls == null ? member : new TlsMachine(member, tls),
                 sockets,
-                DriverSettings.named("member"),
+                DriverSettings.named("member", RejectedException::new),
                 event -> {});
         return host.address();
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.bitcoin.node;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.Subscription;
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinEvent;
@@ -36,7 +37,7 @@ import java.util.function.UnaryOperator;
  * }</pre>
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
- * the node. A rejected command fails its future with {@link dev.grapevine.core.RejectedException}.
+ * the node. A rejected command fails its future with {@link dev.grapevine.RejectedException}.
  */
 public final class BitcoinNode implements AutoCloseable {
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(20); // the machine has its own ping timeout
@@ -50,7 +51,7 @@ public final class BitcoinNode implements AutoCloseable {
     private BitcoinNode(EventLoop loop, Sockets sockets, BitcoinSettings settings) {
         this.loop = loop;
         DriverSettings limits = DriverSettings.named(
-                        "bitcoin-" + sockets.address().port())
+                        "bitcoin-" + sockets.address().port(), RejectedException::new)
                 .maxStreams(MAX_CONNECTIONS, MAX_CONNECTIONS)
                 .streamIdle(IDLE_TIMEOUT)
                 .maxBufferedBytes(BUFFERED_BYTES);

@@ -1,5 +1,6 @@
 package dev.grapevine.cassandra.node;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.ObserverSettings;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -105,7 +107,7 @@ public final class CassandraObserver implements AutoCloseable {
             SocketDriver host = loop.start(
                     tls == null ? machine : new TlsMachine(machine, tls),
                     sockets,
-                    DriverSettings.named("cassandra-observer")
+                    DriverSettings.named("cassandra-observer", RejectedException::new)
                             .maxStreams(2 * MAX_NODES, MAX_NODES)
                             .streamIdle(IDLE_TIMEOUT),
                     event -> dispatch(event, listener, tlsError));
@@ -158,10 +160,18 @@ public final class CassandraObserver implements AutoCloseable {
         return tlsError.get();
     }
 
-    /** Returns the observer's current view of the cluster. */
+    /**
+     * Returns the observer's current view of the cluster.
+     *
+     * @throws RejectedException if the observer is closed
+     */
     public ClusterSnapshot snapshot() {
-        return host.command(new CassandraCommand.GetSnapshot(), ClusterSnapshot.class::cast)
-                .join();
+        try {
+            return host.command(new CassandraCommand.GetSnapshot(), ClusterSnapshot.class::cast)
+                    .join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
     }
 
     /** Waits for outstanding responses, so that no node fails to deliver one, and then releases the port. */

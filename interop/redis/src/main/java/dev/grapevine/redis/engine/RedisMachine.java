@@ -6,6 +6,8 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.redis.RedisMember;
 import dev.grapevine.redis.bus.Flags;
 import dev.grapevine.redis.bus.Message;
@@ -16,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis or Valkey cluster node without data, as a {@link Machine} that implements the cluster bus. It accepts {@link
@@ -111,64 +112,77 @@ public final class RedisMachine implements Machine {
     }
 
     private void onCommand(long id, RedisCommand command) {
+        try {
+            context.add(new Effect.Complete(id, execute(command)));
+        } catch (CommandRejectedException e) {
+            context.add(e.toEffect(id));
+        }
+    }
+
+    private Object execute(RedisCommand command) {
         Cluster cluster = context.cluster;
         Object result = RedisCommand.Done.DONE;
-        String error = null;
         switch (command) {
             case RedisCommand.Meet(Address bus) -> messages.meet(bus, Math.max(0, bus.port() - BUS_OFFSET), true);
-            case RedisCommand.Forget(String node) -> error = forget(node);
+            case RedisCommand.Forget(String node) -> forget(node);
             case RedisCommand.Members() -> result = members();
             case RedisCommand.OwnerOf(int slot) ->
                 result = Optional.ofNullable(context.slots.ownerOf(slot)).map(this::member);
             case RedisCommand.Warnings() -> result = warnings();
             case RedisCommand.Why(String name) -> {
                 ClusterNode node = cluster.findByIdOrName(name);
-                if (node == null) error = "the cluster has no node " + name;
-                else result = context.events.history(node);
+                if (node == null)
+                    throw new CommandRejectedException(
+                            RejectionReason.UNKNOWN_MEMBER, "the cluster has no node " + name);
+                result = context.events.history(node);
             }
             case RedisCommand.Metrics() -> result = Map.copyOf(context.metrics);
             case RedisCommand.Publish(ByteBuffer channel, ByteBuffer message) ->
                 context.links.broadcast(new Message.Publish(false, channel, message), 0);
-            case RedisCommand.AddSlots(int first, int last) -> error = addSlots(first, last);
-            case RedisCommand.Replicate(String master) -> error = replicate(master);
+            case RedisCommand.AddSlots(int first, int last) -> addSlots(first, last);
+            case RedisCommand.Replicate(String master) -> replicate(master);
             case RedisCommand.SetOffset(long offset) -> cluster.self.offset = offset;
             case RedisCommand.Failover() -> {
-                if (cluster.self.master == null) error = "this node is not a replica";
-                else context.manualFailover.begin(cluster.self.master);
+                if (cluster.self.master == null)
+                    throw new CommandRejectedException(RejectionReason.CONFLICT, "this node is not a replica");
+                context.manualFailover.begin(cluster.self.master);
             }
         }
-        context.add(error == null ? new Effect.Complete(id, result) : new Effect.Reject(id, error));
+        return result;
     }
 
-    /** Forgets a node. Returns an error or null. */
-    private @Nullable String forget(String id) {
+    /** Forgets a node. */
+    private void forget(String id) {
         ClusterNode node = context.cluster.find(id);
-        if (node == null) return "Unknown node " + id;
-        if (node == context.cluster.self) return "I tried hard but I can't forget myself...";
-        if (node == context.cluster.self.master) return "Can't forget my master!";
+        if (node == null) throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "Unknown node " + id);
+        if (node == context.cluster.self)
+            throw new CommandRejectedException(RejectionReason.CONFLICT, "I tried hard but I can't forget myself...");
+        if (node == context.cluster.self.master)
+            throw new CommandRejectedException(RejectionReason.CONFLICT, "Can't forget my master!");
         context.gossip.forget(node, FORGET_SECONDS, "removed by CLUSTER FORGET on this node");
-        return null;
     }
 
-    private @Nullable String addSlots(int first, int last) {
-        if (context.settings.isObserver()) return "an observer cannot own slots";
+    private void addSlots(int first, int last) {
+        if (context.settings.isObserver())
+            throw new CommandRejectedException(RejectionReason.UNSUPPORTED, "an observer cannot own slots");
         BitSet slots = new BitSet();
         Slots.add(first + "-" + last, slots);
         for (int slot = first; slot <= last; slot++)
-            if (context.slots.ownerOf(slot) != null) return "Slot " + slot + " is already busy";
+            if (context.slots.ownerOf(slot) != null)
+                throw new CommandRejectedException(RejectionReason.CONFLICT, "Slot " + slot + " is already busy");
         context.slots.assignToSelf(slots);
         context.election.broadcastConfig();
-        return null;
     }
 
-    private @Nullable String replicate(String id) {
+    private void replicate(String id) {
         ClusterNode master = context.cluster.find(id);
         ClusterNode self = context.cluster.self;
-        if (context.settings.isObserver()) return "an observer cannot be a replica";
-        if (master == null || master == self || !master.isMaster()) return id + " is not another master";
-        if (!self.slots.isEmpty()) return "this node owns slots";
+        if (context.settings.isObserver())
+            throw new CommandRejectedException(RejectionReason.UNSUPPORTED, "an observer cannot be a replica");
+        if (master == null || master == self || !master.isMaster())
+            throw new CommandRejectedException(RejectionReason.CONFLICT, id + " is not another master");
+        if (!self.slots.isEmpty()) throw new CommandRejectedException(RejectionReason.CONFLICT, "this node owns slots");
         context.election.replicate(master);
-        return null;
     }
 
     private List<RedisMember> members() {

@@ -1,9 +1,11 @@
 package dev.grapevine.redis.node;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.Subscription;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.redis.RedisEvent;
 import dev.grapevine.redis.RedisMember;
 import dev.grapevine.redis.engine.ConfigChanged;
@@ -96,7 +98,7 @@ public final class RedisNode implements AutoCloseable {
         this.loop = loop;
         this.departure = departure;
         this.listeners = new CopyOnWriteArrayList<>(listeners);
-        DriverSettings limits = DriverSettings.named("redis-" + settings.busPort())
+        DriverSettings limits = DriverSettings.named("redis-" + settings.busPort(), RejectedException::new)
                 .maxStreams(MAX_STREAMS, MAX_STREAMS)
                 .streamIdle(IDLE_TIMEOUT);
         Machine machine = new RedisMachine(settings, nodesConf, random);
@@ -144,7 +146,7 @@ public final class RedisNode implements AutoCloseable {
      * Returns a node's event history with evidence, oldest first.
      *
      * @param node its name or id
-     * @throws dev.grapevine.core.RejectedException if there is no such node
+     * @throws dev.grapevine.RejectedException if there is no such node
      */
     @SuppressWarnings("unchecked")
     public List<RedisEvent.ClusterEvent> why(String node) {
@@ -256,10 +258,10 @@ public final class RedisNode implements AutoCloseable {
      * credentials}. An unreachable server delays this by a few seconds.
      *
      * @return the reason for each server that may still list this node, by its address; empty if there is none
-     * @throws IllegalStateException if the node has already stopped
+     * @throws RejectedException if the node has already stopped
      */
     public Map<String, String> leave() {
-        if (isStopped.get()) throw new IllegalStateException("the node has already stopped");
+        if (isStopped.get()) throw new RejectedException(RejectionReason.CLOSED, "the node has already stopped");
         List<Address> servers = members().stream()
                 .map(member -> Address.parse(member.name(), 0))
                 .filter(Objects::nonNull)

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,7 +148,7 @@ final class SerfAgent implements AutoCloseable {
         log.debug("agent: Requesting user event send: " + name + ". Coalesced: " + coalesce + ". Payload: "
                 + quoted(payload));
         SerfCommand command = new SerfCommand.SendUserEvent(name, payload, coalesce);
-        await("failed to send user event", node.command(command, Long.class));
+        await("failed to send user event", submit(() -> node.command(command, Long.class)));
     }
 
     SerfQuery query(SerfCommand.Query query, SerfQuery.Listener listener) throws UserError {
@@ -156,7 +157,7 @@ final class SerfAgent implements AutoCloseable {
         if (query.name().startsWith("_serf_") && !ping)
             throw new UserError("Queries cannot contain the '_serf_' prefix");
         log.debug("agent: Requesting query send: " + query.name() + ". Payload: " + quoted(query.payload()));
-        return await("failed to start user query", node.query(query, listener));
+        return await("failed to start user query", submit(() -> node.query(query, listener)));
     }
 
     private static String quoted(@Nullable Bytes payload) {
@@ -164,7 +165,16 @@ final class SerfAgent implements AutoCloseable {
     }
 
     CompletableFuture<Void> respond(SerfEvent.QueryReceived query, @Nullable Bytes payload) {
-        return node.respond(query.key(), payload);
+        return submit(() -> node.respond(query.key(), payload));
+    }
+
+    /** Calls the node with a client's arguments. Serf reports those that are too large like any other failure. */
+    private static <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> call) {
+        try {
+            return call.get();
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     /** Sends a key command to all members. */
@@ -185,7 +195,7 @@ final class SerfAgent implements AutoCloseable {
     /** Replaces all tags, in the tags file too. */
     void setTags(Map<String, String> changed) throws UserError {
         synchronized (tagsLock) {
-            await(node.setTags(changed));
+            await(submit(() -> node.setTags(changed)));
             tags = new LinkedHashMap<>(changed);
             if (tagsFile == null) return;
             try {

@@ -1,7 +1,9 @@
 package dev.grapevine.serf.node;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.Subscription;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.runtime.DriverSettings;
@@ -28,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -46,8 +47,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
- * the node. A rejected command fails its future with {@link dev.grapevine.core.RejectedException}. After {@link #close},
- * futures fail with {@link java.util.concurrent.RejectedExecutionException}. Call {@link #leave} before {@link #close}
+ * the node. An event, query, response or tags beyond {@linkplain SerfMachine#checkSize Serf's size limits} throw {@link
+ * IllegalArgumentException}. A rejected command fails its future with {@link RejectedException}, also after {@link
+ * #close}. Call {@link #leave} before {@link #close}
  * for a graceful leave; otherwise the other members report a failure.
  */
 public final class SerfNode implements AutoCloseable {
@@ -65,6 +67,7 @@ public final class SerfNode implements AutoCloseable {
             new CopyOnWriteArrayList<>();
     private final MembershipEventAdapter adapter;
     private final long startNanos;
+    private final SerfMachine machine;
     private final SocketDriver host;
 
     SerfNode(
@@ -83,8 +86,10 @@ public final class SerfNode implements AutoCloseable {
         this.startNanos = System.nanoTime();
         this.adapter = new MembershipEventAdapter(name);
         this.listeners.addAll(listeners);
-        DriverSettings limits = DriverSettings.named(name).maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS);
-        this.host = loop.start(new SerfMachine(settings, random), sockets, limits, this::onEvent);
+        DriverSettings limits = DriverSettings.named(name, RejectedException::new)
+                .maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS);
+        this.machine = new SerfMachine(settings, random);
+        this.host = loop.start(machine, sockets, limits, this::onEvent);
     }
 
     /**
@@ -149,9 +154,11 @@ public final class SerfNode implements AutoCloseable {
     /** Broadcasts a query with custom options. Completes when the query has been queued. */
     public CompletableFuture<SerfQuery> query(SerfCommand.Query query, SerfQuery.Listener listener) {
         long id = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
+        SerfCommand.Query identified = query.withId(id);
+        machine.checkSize(identified); // before it is registered
         SerfQuery running = new SerfQuery(listener);
         queries.put(id, running); // register first: the local ack may arrive immediately
-        return command(query.withId(id), SerfCommand.QueryStarted.class)
+        return command(identified, SerfCommand.QueryStarted.class)
                 .whenComplete((started, failure) -> {
                     if (failure != null) queries.remove(id);
                 })
@@ -170,6 +177,7 @@ public final class SerfNode implements AutoCloseable {
 
     /** Runs any command; {@link SerfCommand} documents the result types. */
     public <T> CompletableFuture<T> command(SerfCommand command, Class<T> resultType) {
+        machine.checkSize(command);
         return host.command(command).thenApply(resultType::cast);
     }
 
@@ -283,7 +291,8 @@ public final class SerfNode implements AutoCloseable {
     public void close() {
         host.close();
         loop.close();
-        for (SerfQuery query : queries.values()) query.fail(new RejectedExecutionException(name + " is closed"));
+        for (SerfQuery query : queries.values())
+            query.fail(new RejectedException(RejectionReason.CLOSED, name + " is closed"));
         if (snapshot != null) snapshot.close();
     }
 }

@@ -1,15 +1,19 @@
 package dev.grapevine.serf.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Observation;
 import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
 import dev.grapevine.serf.MemberStatus;
+import dev.grapevine.serf.QueryKey;
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMember;
@@ -24,7 +28,6 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -148,12 +151,30 @@ class SerfNodeIT {
     }
 
     @Test
+    void whatExceedsASizeLimitThrowsFromTheCall() throws Exception {
+        try (SerfNode node = node("node").start()) {
+            Bytes large = Bytes.of(new byte[1024]);
+            assertThatIllegalArgumentException().isThrownBy(() -> node.sendUserEvent("e", large));
+            // Too large only once it is encoded.
+            assertThatIllegalArgumentException().isThrownBy(() -> node.sendUserEvent("e", Bytes.of(new byte[511])));
+            assertThatIllegalArgumentException().isThrownBy(() -> node.query("q", large));
+            assertThatIllegalArgumentException().isThrownBy(() -> node.respond(new QueryKey(1, 1), large));
+            assertThatIllegalArgumentException().isThrownBy(() -> node.setTags(Map.of("k", "v".repeat(512))));
+            assertThat(node.respond(new QueryKey(1, 1), null)
+                            .handle((done, error) -> error.getCause())
+                            .join())
+                    .isInstanceOfSatisfying(
+                            RejectedException.class, e -> assertThat(e.reason()).isEqualTo(RejectionReason.EXPIRED));
+        }
+    }
+
+    @Test
     void aClosedNodeRejectsCommands() throws Exception {
         SerfNode node = node("node").start();
         node.close();
         node.close();
         assertThatThrownBy(() -> node.sendUserEvent("x", null).join())
                 .isInstanceOf(CompletionException.class)
-                .hasCauseInstanceOf(RejectedExecutionException.class);
+                .hasCauseInstanceOf(RejectedException.class);
     }
 }

@@ -1,0 +1,33 @@
+package dev.grapevine;
+
+import dev.grapevine.core.RejectionReason;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The node rejected an operation; {@link #reason} says why. */
+public final class RejectedException extends GrapevineException {
+    private static final long serialVersionUID = 2;
+
+    private final RejectionReason reason;
+
+    /** Creates the exception, with a message for people. */
+    public RejectedException(RejectionReason reason, String message) {
+        this(reason, message, null);
+    }
+
+    RejectedException(RejectionReason reason, String message, @Nullable Throwable cause) {
+        super(message, cause);
+        this.reason = Objects.requireNonNull(reason, "reason must not be null");
+    }
+
+    /** Returns why the operation was rejected. */
+    public RejectionReason reason() {
+        return reason;
+    }
+
+    /** Returns whether the {@link #reason} is {@linkplain RejectionReason#isRetryable retryable}. */
+    @Override
+    public boolean isRetryable() {
+        return reason.isRetryable();
+    }
+}
