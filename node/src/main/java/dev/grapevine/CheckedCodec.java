@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind such as {@code map}
  */
+@SuppressWarnings("ReferenceEquality") // the built-in codecs are singletons
 record CheckedCodec<T>(Codec<T> codec, String kind, String name, DecodingFailures failures) {
     CheckedCodec {
         Objects.requireNonNull(codec, "codec must not be null");

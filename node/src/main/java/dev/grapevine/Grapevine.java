@@ -382,6 +382,7 @@ public final class Grapevine implements AutoCloseable {
      * @return empty if the member is unknown, or this node keeps no such statistics of it
      */
     public OptionalDouble phi(String member) {
+        Objects.requireNonNull(member, "member must not be null");
         return driver.read(() -> machine.membership().phi(member));
     }
 

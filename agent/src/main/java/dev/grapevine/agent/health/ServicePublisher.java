@@ -119,7 +119,8 @@ final class ServicePublisher {
     }
 
     private synchronized void reconcileNodeChecks() {
-        if (nodeChecks != null && !nodeChecks.equals(registry.nodeChecks(node)))
-            warnOnFailure("the node's checks", () -> registry.setNodeChecks(nodeChecks));
+        List<Check> checks = nodeChecks;
+        if (checks != null && !checks.equals(registry.nodeChecks(node)))
+            warnOnFailure("the node's checks", () -> registry.setNodeChecks(checks));
     }
 }
