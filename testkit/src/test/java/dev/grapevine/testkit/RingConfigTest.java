@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
+import dev.grapevine.core.Effect;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.RingEvent;
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
@@ -27,8 +30,12 @@ class RingConfigTest {
         Ring plain = node.ring("plain");
         cluster.eventually("a lone node owns all", TIMEOUT, () -> plain.owns("a"));
         List<RingEvent.Changed> states = new ArrayList<>();
-        node.onEvent(event -> {
-            if (event instanceof RingEvent.Changed state && !state.ring().equals("plain")) states.add(state);
+        cluster.simulation().onEvent(new Observer() {
+            @Override
+            public void performing(long atNanos, Host host, Effect effect) {
+                if (effect instanceof Effect.Publish(RingEvent.Changed state)
+                        && !state.ring().equals("plain")) states.add(state);
+            }
         });
 
         node.ring("exclusive", RingOptions.exclusive(3));

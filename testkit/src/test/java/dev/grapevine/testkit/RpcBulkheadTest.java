@@ -138,12 +138,12 @@ class RpcBulkheadTest {
         for (Grapevine node : cluster.nodes()) {
             node.rpc().method("first", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
             node.rpc().method("hop", Codec.STRING, Codec.STRING).onRequest(request -> {
-                if (request.value().isEmpty()) return;
-                node.rpc()
-                        .method("first", Codec.STRING, Codec.STRING)
-                        .request(request.sender(), "")
-                        .thenCompose(response -> follow(node, request.value()))
-                        .join();
+                if (!request.value().isEmpty())
+                    node.rpc()
+                            .method("first", Codec.STRING, Codec.STRING)
+                            .request(request.sender(), "")
+                            .thenCompose(response -> follow(node, request.value()))
+                            .join();
                 request.respond("");
             });
         }
