@@ -46,7 +46,7 @@ public final class StreamSession {
         return envelope.isEncrypted();
     }
 
-    /** Returns the client's first frame; {@code receiverTag} is the {@link dev.grapevine.membership.dev.grapevine.protocol.MemberHashes#nameTag} of the server, or 0 for any. */
+    /** Returns the client's first frame; {@code receiverTag} is the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the server, or 0 for any. */
     public ByteBuffer clientHello(int receiverTag) {
         return frame(envelope.hello(receiverTag));
     }

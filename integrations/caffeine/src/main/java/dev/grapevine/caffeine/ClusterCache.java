@@ -164,7 +164,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
     /**
      * Evicts a key here at once, and on the other members within milliseconds.
      *
-     * @return like {@link Topic#publish(byte[])}; to wait for the others, use {@link Topic.Publication#deliveredToAll}
+     * @return like {@link Topic#publish}; to wait for the others, use {@link Topic.Publication#deliveredToAll}
      */
     public CompletableFuture<Topic.Publication> invalidate(K key) {
         String id = idOf(key);
