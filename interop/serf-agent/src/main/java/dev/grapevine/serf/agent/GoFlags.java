@@ -3,10 +3,12 @@ package dev.grapevine.serf.agent;
 import dev.grapevine.internal.GoDuration;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntFunction;
 
 /**
  * Reads command-line flags as Go's {@code flag} package does, so that command lines for the real program work:
@@ -104,17 +106,17 @@ final class GoFlags {
     }
 
     static String quoted(String text) {
-        return quoted(text, "\u007f", "\\x%02x");
+        return quoted(text, "\u007f", c -> "\\x" + HexFormat.of().toHexDigits((byte) c));
     }
 
-    /** Quotes a string, escaping control characters and those in {@code extraEscapes} with {@code escapeFormat}. */
-    static String quoted(String text, String extraEscapes, String escapeFormat) {
+    /** Quotes a string, escaping control characters and those in {@code extraEscapes} with {@code escape}. */
+    static String quoted(String text, String extraEscapes, IntFunction<String> escape) {
         StringBuilder out = new StringBuilder("\"");
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             int simpleEscape = "\"\\\n\t\r".indexOf(c);
             if (simpleEscape >= 0) out.append('\\').append("\"\\ntr".charAt(simpleEscape));
-            else if (c < 0x20 || extraEscapes.indexOf(c) >= 0) out.append(String.format(escapeFormat, (int) c));
+            else if (c < 0x20 || extraEscapes.indexOf(c) >= 0) out.append(escape.apply(c));
             else out.append(c);
         }
         return out.append('"').toString();

@@ -1,5 +1,6 @@
 package dev.grapevine.serf.agent;
 
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +83,7 @@ final class GoJson {
     }
 
     private void text(String text) {
-        out.append(GoFlags.quoted(text, "<>&\u2028\u2029", "\\u%04x"));
+        out.append(GoFlags.quoted(
+                text, "<>&\u2028\u2029", c -> "\\u" + HexFormat.of().toHexDigits((char) c)));
     }
 }
