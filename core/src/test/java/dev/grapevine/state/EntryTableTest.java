@@ -2,6 +2,8 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +12,6 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 class EntryTableTest {
     private static final List<String> NAME_PREFIXES = List.of("", "é", "é€😀", "\uD800", "n".repeat(200));
@@ -66,14 +67,20 @@ class EntryTableTest {
 
     /** With {@link String#hashCode}, this would take billions of comparisons. */
     @Test
-    @Timeout(20)
     void keysWithEqualHashCodesAreNotSlow() {
+        Duration before = cpuTime();
         EntryTable table = new EntryTable(1);
         for (int bits = 0; bits < 1 << 16; bits++) {
             StringBuilder name = new StringBuilder();
             for (int bit = 0; bit < 16; bit++) name.append((bits >> bit & 1) == 0 ? "Aa" : "BB");
             assertThat(table.reserve(StateKey.shared("lx", name.toString()))).isEqualTo(bits);
         }
+        assertThat(cpuTime().minus(before)).isLessThan(Duration.ofSeconds(20));
+    }
+
+    /** Returns this thread's CPU time, to which the load of the host does not add. */
+    private static Duration cpuTime() {
+        return Duration.ofNanos(ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime());
     }
 
     private static StateKey key(SplittableRandom random) {

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(60)
+@Timeout(600) // ends a deadlock; it says nothing about speed
 class SimulatedClusterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 

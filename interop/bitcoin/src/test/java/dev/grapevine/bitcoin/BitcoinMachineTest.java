@@ -9,6 +9,7 @@ import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -519,8 +520,14 @@ class BitcoinMachineTest {
         Transaction transaction = Fixtures.colliding(24_000);
         assertThat(transaction.inputs().stream().map(Object::hashCode).distinct())
                 .hasSize(1);
-        org.junit.jupiter.api.Assertions.assertTimeoutPreemptively(
-                Duration.ofSeconds(5), () -> assertThat(transaction.validate()).isNull());
+        Duration before = cpuTime();
+        assertThat(transaction.validate()).isNull();
+        assertThat(cpuTime().minus(before)).isLessThan(Duration.ofSeconds(5));
+    }
+
+    /** Returns this thread's CPU time, to which the load of the host does not add. */
+    private static Duration cpuTime() {
+        return Duration.ofNanos(ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime());
     }
 
     /** Mempool entries reference their source, which must not retain its buffers after a disconnect. */

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -96,8 +98,7 @@ class Re2Test {
     @Test
     void nothingTakesExponentialTime() {
         Re2 pathological = new Re2("(a|a)*(a|aa)*(a*)*b");
-        boolean found = assertTimeoutPreemptively(Duration.ofSeconds(10), () -> pathological.find("a".repeat(5000)));
-        assertThat(found).isFalse();
+        assertQuick(() -> assertThat(pathological.find("a".repeat(5000))).isFalse());
         for (String huge : new String[] {"((a{1000}){1000}){1000}", "((((){1000}){1000}){1000}){1000}"})
             assertThatThrownBy(() -> new Re2(huge)).isInstanceOf(IllegalArgumentException.class);
     }
@@ -106,12 +107,23 @@ class Re2Test {
     @CsvSource({"(, 1000", "(a?){1000}, 9", "(a?){1000}, 90", "(a{0|1000}), 80", "(?:a*)*, 140", "x, 100000"})
     void pathologicalExpressionsAreMatchedOrRejectedQuickly(String part, int times) {
         String text = "a".repeat(512);
-        assertTimeoutPreemptively(Duration.ofSeconds(10), () -> {
+        assertQuick(() -> {
             try {
                 new Re2(part.replace('|', ',').repeat(times) + "b").find(text);
             } catch (IllegalArgumentException e) {
                 assertThat(e).hasMessageStartingWith("error parsing regexp: ");
             }
+        });
+    }
+
+    /** Limits the CPU time, to which the load of the host does not add. The outer timeout only ends a hang. */
+    private static void assertQuick(Runnable work) {
+        assertTimeoutPreemptively(Duration.ofMinutes(10), () -> {
+            ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+            long before = threads.getCurrentThreadCpuTime();
+            work.run();
+            assertThat(Duration.ofNanos(threads.getCurrentThreadCpuTime() - before))
+                    .isLessThan(Duration.ofSeconds(10));
         });
     }
 }
