@@ -42,6 +42,7 @@
       <plugin>
         <!-- Tests tagged "alone" check promises about time, so they do not share the machine with the others. -->
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId>
+        <configuration><systemPropertyVariables><fork.number>${surefire.forkNumber}</fork.number></systemPropertyVariables></configuration>
         <executions>
           <execution>
             <id>default</id>

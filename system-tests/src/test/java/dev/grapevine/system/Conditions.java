@@ -6,7 +6,8 @@ import org.awaitility.core.ConditionFactory;
 
 /** The Awaitility settings for tests that wait for other processes. */
 public final class Conditions {
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(Long.getLong("poll.millis", 50));
+    /** A poll costs both processes CPU time, so the interval grows up to this. */
+    private static final long MAX_POLL_MILLIS = Long.getLong("poll.millis", 250);
 
     private Conditions() {}
 
@@ -18,7 +19,7 @@ public final class Conditions {
         return Awaitility.await()
                 .atMost(timeout)
                 .pollDelay(Duration.ZERO)
-                .pollInterval(POLL_INTERVAL)
+                .pollInterval((polls, previous) -> Duration.ofMillis(Math.min(20L * polls, MAX_POLL_MILLIS)))
                 .pollInSameThread()
                 .dontCatchUncaughtExceptions();
     }

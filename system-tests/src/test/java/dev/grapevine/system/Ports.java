@@ -9,8 +9,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class Ports {
     // Below the ephemeral range, from which the connections of other tests take ports while a program is starting.
     // Redis also needs the port that is 10,000 higher.
-    private static final int FIRST = 12_000;
-    private static final int COUNT = 10_000;
+    // Each test JVM has a range of its own, since a port stays free until its program has started.
+    private static final int COUNT = 1_000;
+    private static final int FIRST = 12_000 + COUNT * (Integer.getInteger("fork.number", 0) % 10);
     private static final AtomicInteger NEXT =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(COUNT));
 

@@ -57,12 +57,14 @@ final class RealPeer implements AutoCloseable {
                 }
             if (Files.exists(folder.resolve(artifact))) return folder;
             Path log = folder.resolve("install.log");
-            Process install = new ProcessBuilder(command)
+            List<String> nice = new ArrayList<>(List.of("nice")); // other tests are running, in real time
+            nice.addAll(List.of(command));
+            Process install = new ProcessBuilder(nice)
                     .directory(folder.toFile())
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile())
                     .start();
-            if (!install.waitFor(5, TimeUnit.MINUTES) || install.exitValue() != 0) {
+            if (!install.waitFor(15, TimeUnit.MINUTES) || install.exitValue() != 0) {
                 install.destroyForcibly();
                 throw new IllegalStateException("cannot install " + name + ":\n" + Files.readString(log));
             }

@@ -94,16 +94,15 @@ class AgentParityIT {
     void signalSettingsAreHonored(SerfProcess.Kind kind) throws Exception {
         SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
         Path leaveConfig = Files.writeString(fixture.folder.resolve("polite.json"), "{\"leave_on_terminate\": true}");
-        SerfProcess agent =
-                fixture.start(kind, "agent", "-profile=local", "-config-file=" + leaveConfig, "-join=" + fixture.ip(1));
+        SerfProcess agent = fixture.joinLocal(kind, "agent", "-config-file=" + leaveConfig);
         watcher.awaitAlive(2);
+        agent.awaitAlive(2);
         agent.signal("TERM");
         assertThat(agent.awaitExit()).isZero();
         watcher.awaitStatus("agent", "left", TIMEOUT);
         Path skipLeaveConfig =
                 Files.writeString(fixture.folder.resolve("rude.json"), "{\"skip_leave_on_interrupt\": true}");
-        SerfProcess again = fixture.startAt(
-                2, kind, "agent", "-profile=local", "-config-file=" + skipLeaveConfig, "-join=" + fixture.ip(1));
+        SerfProcess again = fixture.joinLocalAt(2, kind, "agent", "-config-file=" + skipLeaveConfig);
         watcher.awaitStatus("agent", "alive", TIMEOUT);
         again.signal("INT");
         assertThat(again.awaitExit()).isEqualTo(1);

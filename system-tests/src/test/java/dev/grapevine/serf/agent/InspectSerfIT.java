@@ -37,8 +37,7 @@ class InspectSerfIT {
     @EnumSource(SerfProcess.Kind.class)
     void inspectsAnEncryptedCluster(SerfProcess.Kind kind, @TempDir Path folder) throws Exception {
         SerfProcess first = fixture.start(kind, "first", "-encrypt=" + KEY, "-tag=role=web", "-profile=local");
-        SerfProcess second =
-                fixture.start(kind, "second", "-encrypt=" + KEY, "-join=" + fixture.ip(1), "-profile=local");
+        SerfProcess second = fixture.joinLocal(kind, "second", "-encrypt=" + KEY);
         first.awaitStatus("second", "alive", Duration.ofSeconds(60));
         Path key = Files.writeString(folder.resolve("key"), KEY);
         assertThat(inspect(0, fixture.ip(1), key))
@@ -65,8 +64,7 @@ class InspectSerfIT {
     @Test
     void followsAKeyRotationAndOutlivesItsFirstContact(@TempDir Path folder) throws Exception {
         SerfProcess first = fixture.start(REAL, "first", "-encrypt=" + KEY, "-profile=local");
-        SerfProcess second =
-                fixture.start(REAL, "second", "-encrypt=" + KEY, "-join=" + fixture.ip(1), "-profile=local");
+        SerfProcess second = fixture.joinLocal(REAL, "second", "-encrypt=" + KEY);
         first.awaitAlive(2);
         Path key = Files.writeString(folder.resolve("key"), KEY);
         try (RunningInspector inspector = new RunningInspector("serf", fixture.ip(1), "--key-file", key.toString())) {

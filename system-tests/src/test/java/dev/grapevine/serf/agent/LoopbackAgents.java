@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 
 /** Runs agents on distinct loopback addresses and stops them all at the end. */
 final class LoopbackAgents implements AutoCloseable {
@@ -56,6 +57,20 @@ final class LoopbackAgents implements AutoCloseable {
     SerfProcess startAt(int host, SerfProcess.Kind kind, String name, String... flags) throws IOException {
         lastHost = Math.max(lastHost, host);
         return launchAt(host, kind, name, flags).awaitUp();
+    }
+
+    /** Starts an agent with the profile {@code local} on the next address: see {@link #joinLocalAt}. */
+    SerfProcess joinLocal(SerfProcess.Kind kind, String name, String... flags) throws IOException {
+        return joinLocalAt(++lastHost, kind, name, flags);
+    }
+
+    /**
+     * Starts an agent with the profile {@code local} that joins the first one. That profile gives a join one second, which
+     * a busy host may exceed, and an agent exits if its {@code -join} fails.
+     */
+    SerfProcess joinLocalAt(int host, SerfProcess.Kind kind, String name, String... flags) throws IOException {
+        Stream<String> join = Stream.of("-profile=local", "-retry-join=" + ip(1), "-retry-interval=1s");
+        return startAt(host, kind, name, Stream.concat(join, Stream.of(flags)).toArray(String[]::new));
     }
 
     /** Starts an agent on the next address, without waiting for it. */

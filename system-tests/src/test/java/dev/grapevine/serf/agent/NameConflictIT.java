@@ -28,8 +28,8 @@ class NameConflictIT {
     /** Starts two voters and the current holder of the name on hosts 1 to 3. */
     private List<SerfProcess> voters(SerfProcess.Kind holder) throws IOException {
         SerfProcess real = fixture.start(REAL, "real", "-profile=local");
-        SerfProcess ours = fixture.start(OURS, "ours", "-profile=local", "-join=" + fixture.ip(1));
-        SerfProcess named = fixture.start(holder, "name", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess ours = fixture.joinLocal(OURS, "ours");
+        SerfProcess named = fixture.joinLocal(holder, "name");
         for (SerfProcess agent : List.of(real, ours, named)) agent.awaitAlive(3);
         return List.of(real, ours, named);
     }
@@ -47,7 +47,7 @@ class NameConflictIT {
     void ourSecondHolderWaitsForTheNameAndGetsIt(SerfProcess.Kind holder) throws Exception {
         List<SerfProcess> all = voters(holder);
         String before = addressOf(all.get(0), "name");
-        SerfProcess second = fixture.startAt(4, OURS, "name", "-profile=local", "-retry-join=" + fixture.ip(1));
+        SerfProcess second = fixture.joinLocalAt(4, OURS, "name");
         second.awaitOutput("our name is held by", TIMEOUT);
         second.awaitOutput("waiting for", TIMEOUT);
         for (SerfProcess voter : all.subList(0, 2)) {
@@ -68,7 +68,7 @@ class NameConflictIT {
     @Test
     void aRealSecondHolderLosesTheVoteAgainstOurs() throws Exception {
         List<SerfProcess> all = voters(OURS);
-        SerfProcess second = fixture.startAt(4, REAL, "name", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess second = fixture.joinLocalAt(4, REAL, "name");
         assertThat(second.awaitExit()).isZero();
         for (SerfProcess agent : all) {
             agent.awaitAlive(3);

@@ -144,16 +144,17 @@ class SerfInteropIT {
     @Execution(ExecutionMode.CONCURRENT)
     void aKilledAgentFailsReturnsAndLeaves(SerfProcess.Kind kind) throws Exception {
         SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
-        SerfProcess third = fixture.start(kind, "third", "-profile=local", "-join=" + fixture.ip(1));
-        SerfProcess victim = fixture.start(kind, "victim", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess third = fixture.joinLocal(kind, "third");
+        SerfProcess victim = fixture.joinLocal(kind, "victim");
         watcher.awaitAlive(3);
         third.awaitAlive(3);
         victim.kill();
         watcher.awaitStatus("victim", "failed", FAILURE_TIMEOUT);
         third.awaitStatus("victim", "failed", FAILURE_TIMEOUT);
-        SerfProcess again = fixture.startAt(3, kind, "victim", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess again = fixture.joinLocalAt(3, kind, "victim");
         watcher.awaitStatus("victim", "alive", TIMEOUT);
         third.awaitStatus("victim", "alive", TIMEOUT);
+        again.awaitAlive(3);
         assertThat(again.run(REAL, "leave").out()).isEqualTo("Graceful leave complete\n");
         assertThat(again.awaitExit()).isZero();
         watcher.awaitStatus("victim", "left", TIMEOUT);
@@ -180,8 +181,8 @@ class SerfInteropIT {
     @Execution(ExecutionMode.CONCURRENT)
     void aFailedMemberIsForcedToLeaveAndPruned(SerfProcess.Kind kind) throws Exception {
         SerfProcess agent = fixture.start(kind, "agent", "-profile=local");
-        SerfProcess peer = fixture.start(other(kind), "peer", "-profile=local", "-join=" + fixture.ip(1));
-        SerfProcess victim = fixture.start(REAL, "victim", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess peer = fixture.joinLocal(other(kind), "peer");
+        SerfProcess victim = fixture.joinLocal(REAL, "victim");
         agent.awaitAlive(3);
         peer.awaitAlive(3);
         victim.kill();
@@ -296,9 +297,9 @@ class SerfInteropIT {
     void signalsEndAnAgentWithTheSameCodes(SerfProcess.Kind kind) throws Exception {
         SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
         Path config = Files.writeString(fixture.folder.resolve("c.json"), "{\"tags\": {\"a\": \"1\"}}");
-        SerfProcess agent =
-                fixture.start(kind, "agent", "-profile=local", "-config-file=" + config, "-join=" + fixture.ip(1));
+        SerfProcess agent = fixture.joinLocal(kind, "agent", "-config-file=" + config);
         watcher.awaitAlive(2);
+        agent.awaitAlive(2);
         Files.writeString(config, "{\"tags\": {\"a\": \"2\"}, \"log_level\": \"debug\"}");
         agent.signal("HUP");
         agent.awaitOutput("==> Reloading configuration...", TIMEOUT);
@@ -307,8 +308,9 @@ class SerfInteropIT {
         assertThat(agent.awaitExit()).isEqualTo(1);
         agent.awaitOutput("==> Caught signal: terminated", TIMEOUT);
         watcher.awaitStatus("agent", "failed", FAILURE_TIMEOUT);
-        SerfProcess again = fixture.startAt(2, kind, "agent", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess again = fixture.joinLocalAt(2, kind, "agent");
         watcher.awaitStatus("agent", "alive", TIMEOUT);
+        again.awaitAlive(2);
         again.signal("INT");
         assertThat(again.awaitExit()).isZero();
         again.awaitOutput("==> Caught signal: interrupt\n==> Gracefully shutting down agent...", TIMEOUT);
@@ -349,10 +351,11 @@ class SerfInteropIT {
     @Execution(ExecutionMode.CONCURRENT)
     void aPausedAgentReturnsAfterItWasReportedDead() throws Exception {
         SerfProcess real = fixture.start(REAL, "real", "-profile=local");
-        SerfProcess ours = fixture.start(OURS, "ours", "-profile=local", "-join=" + fixture.ip(1));
-        SerfProcess other = fixture.start(OURS, "other", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess ours = fixture.joinLocal(OURS, "ours");
+        SerfProcess other = fixture.joinLocal(OURS, "other");
         real.awaitAlive(3);
         other.awaitAlive(3);
+        ours.awaitAlive(3);
         ours.signal("STOP");
         try {
             real.awaitStatus("ours", "failed", FAILURE_TIMEOUT);
