@@ -42,13 +42,16 @@
     <!-- A fixed timestamp makes the jars reproducible. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Test JVMs: how many run at once, and the highest JIT tier. C2 pays off only in CPU-bound tests. -->
+    <!-- Test JVMs: how many run at once, and their JIT compiler. -->
     <test.processes>2</test.processes>
     <it.processes>2</it.processes>
-    <test.tier>1</test.tier>
+    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <!-- For modules whose tests compute for minutes. With its defaults, C2 takes as much CPU time as the tests do. -->
+    <test.jit.optimizing>-Xmn256m -XX:MaxInlineLevel=4 -XX:FreqInlineSize=50 -XX:InlineSmallCode=700 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000</test.jit.optimizing>
     <test.options/>
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs> <!-- Failsafe does not read skipTests -->
+    <skipUnitTests>${skipTests}</skipUnitTests>
     <test-jar.phase>package</test-jar.phase>
     <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong, those tagged "nightly" with -Pnightly. -->
     <test.groups/>
@@ -56,7 +59,7 @@
     <jazzer.hooks>false</jazzer.hooks> <!-- only fuzzing needs them, and they slow down every later test in the JVM -->
     <jacoco.skip>true</jacoco.skip> <!-- see the profile "coverage" -->
     <jacoco.agent/> <!-- set by JaCoCo -->
-    <test.argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=${test.tier} ${test.options} @{jacoco.agent}</test.argLine>
+    <test.argLine>-XX:+UseSerialGC ${test.jit} ${test.options} @{jacoco.agent}</test.argLine>
     <jspecify.version>1.0.0</jspecify.version>
     <slf4j.version>2.0.17</slf4j.version>
     <junit.version>6.1.3</junit.version>
@@ -218,6 +221,7 @@
           <!-- *Test: deterministic, needs only a JDK. A failure is a bug, so there are no reruns. -->
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>${surefire.version}</version>
           <configuration>
+            <skipTests>${skipUnitTests}</skipTests>
             <forkCount>${test.processes}</forkCount>
             <argLine>${test.argLine}</argLine>
             <groups>${test.groups}</groups>
@@ -338,6 +342,22 @@
                 <configuration><compilerArgs combine.children="append"><arg>-Xplugin:ErrorProne ${error-prone.checks} -Xep:NullAway:OFF</arg></compilerArgs></configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Takes the classes as they are, so that ./verify can run the unit and the integration tests side by side. -->
+      <id>compiled</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId>
+            <configuration><skip>true</skip></configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
+            <configuration><skipMain>true</skipMain><skip>true</skip></configuration>
           </plugin>
         </plugins>
       </build>

@@ -5,7 +5,7 @@
   <artifactId>grapevine-core</artifactId>
   <name>Grapevine core</name>
   <description>Gossip protocols and the native wire format, without I/O.</description>
-  <properties><test.tier>4</test.tier></properties>
+  <properties><test.jit>${test.jit.optimizing}</test.jit></properties>
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><scope>test</scope></dependency>

@@ -5,7 +5,7 @@
   <artifactId>grapevine-sim</artifactId>
   <name>Grapevine simulator</name>
   <description>Virtual network, faults, invariants and the epidemic engine.</description>
-  <properties><test.tier>4</test.tier></properties>
+  <properties><test.jit>${test.jit.optimizing}</test.jit></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

@@ -5,6 +5,7 @@
   <artifactId>grapevine-testkit</artifactId>
   <name>Grapevine testkit</name>
   <description>A JUnit extension that runs your code on a simulated cluster, in virtual time.</description>
+  <properties><test.jit>${test.jit.optimizing}</test.jit></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

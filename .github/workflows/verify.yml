@@ -36,9 +36,11 @@ jobs:
           go-version: stable
           cache: false
       - uses: mamba-org/setup-micromamba@v2
-      - run: ./verify
+      - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v5
         with:
           name: test-reports
-          path: "**/target/*-reports/"
+          path: |
+            target/verify/
+            **/target/*-reports/

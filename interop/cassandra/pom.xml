@@ -5,6 +5,7 @@
   <artifactId>grapevine-cassandra</artifactId>
   <name>Grapevine Cassandra interop</name>
   <description>A read-only observer of Cassandra's gossip: wire format, state machine and CassandraObserver.</description>
+  <properties><test.jit>${test.jit.optimizing}</test.jit></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

@@ -5,6 +5,7 @@
   <artifactId>grapevine-serf</artifactId>
   <name>Grapevine Serf interop</name>
   <description>An implementation of the Serf and memberlist protocols: wire format, state machine and SerfNode.</description>
+  <properties><test.jit>${test.jit.optimizing}</test.jit></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
