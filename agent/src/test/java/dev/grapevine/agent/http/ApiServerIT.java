@@ -15,11 +15,11 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,9 +93,15 @@ class ApiServerIT {
     @Test
     void manyBlockedRequestsOutlastBothTimeouts() throws Exception {
         try (ApiServer server = start(new ApiServer.Timeouts(LIMIT.multipliedBy(3), LIMIT.multipliedBy(3)))) {
-            List<CompletableFuture<HttpResponse<String>>> responses =
-                    IntStream.range(0, 300).mapToObj(i -> get(server, "/block")).toList();
-            await().atMost(Duration.ofSeconds(30)).until(() -> blocked.get() >= responses.size());
+            // One by one: on a busy host, sending all at once takes longer than the server waits for a request.
+            List<CompletableFuture<HttpResponse<String>>> responses = new ArrayList<>();
+            while (responses.size() < 300) {
+                responses.add(get(server, "/block"));
+                await().atMost(Duration.ofSeconds(30))
+                        .pollInterval(Duration.ofMillis(1))
+                        .pollInSameThread()
+                        .until(() -> blocked.get() >= responses.size());
+            }
             await().during(LIMIT.multipliedBy(5)).until(() -> responses.stream().noneMatch(CompletableFuture::isDone));
 
             release.complete(Response.text(200, "done"));
