@@ -38,11 +38,12 @@ final class Strangers {
 
     private Grapevine watch(Grapevine node) {
         node.onMember(change -> see(node, change.member().name()));
-        node.state().lwwMap("ledger", Codec.STRING).onChange(change -> see(node, change.key()));
-        node.topic(TopicWorkload.RELIABLE, Codec.STRING).onMessage(message -> see(node, message.origin()));
+        node.state().lwwMap("ledger", Codec.BYTES).onChange(change -> see(node, change.key()));
+        var topic = node.topic(TopicWorkload.RELIABLE, Codec.BYTES, TopicWorkload.options(TopicWorkload.RELIABLE));
+        topic.onMessage(message -> see(node, message.origin()));
         if (node.name().startsWith(PREFIX)) {
             node.state().lwwMap("ledger", Codec.STRING).put(node.name(), "");
-            node.topic(TopicWorkload.RELIABLE, Codec.STRING).publish(node.name());
+            topic.publish(Codec.STRING.encode(node.name()));
         }
         return node;
     }

@@ -62,10 +62,13 @@ final class TopicWorkload implements Workload {
     }
 
     private static Topic<byte[]> topic(Instance instance, String name) {
-        TopicOptions options = new TopicOptions(
+        return instance.node.topic(name, Codec.BYTES, options(name));
+    }
+
+    static TopicOptions options(String name) {
+        return new TopicOptions(
                 name.equals(FIFO) ? Guarantee.FIFO : Guarantee.RELIABLE,
                 name.equals(BRIEF) ? Duration.ofSeconds(5) : Duration.ofHours(12));
-        return instance.node.topic(name, Codec.BYTES, options);
     }
 
     private void received(Instance instance, String topic, Topic.Message<byte[]> message, boolean slow) {

@@ -149,7 +149,7 @@ class TopicFlowTest {
     void aMessageNeverWaitsForOthers(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
         cluster.link(Link.LAN.latency(new Latency.Uniform(100_000, 100_001)));
-        Topic<String> topic = cluster.node(0).topic("t", Codec.STRING);
+        Topic<String> topic = cluster.node(0).topic("t", Codec.STRING, FIFO);
         for (long i = 1; i <= 20; i++) {
             topic.publish("m");
             cluster.runFor(Duration.ofNanos(101_000));
