@@ -3,6 +3,7 @@ package dev.grapevine.history;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.testkit.SimulatedCluster;
+import java.nio.charset.StandardCharsets;
 
 /** Another application with the same cluster name and key, whose pods get the addresses of dead members. */
 final class Strangers {
@@ -43,7 +44,7 @@ final class Strangers {
         topic.onMessage(message -> see(node, message.origin()));
         if (node.name().startsWith(PREFIX)) {
             node.state().lwwMap("ledger", Codec.STRING).put(node.name(), "");
-            topic.publish(Codec.STRING.encode(node.name()));
+            topic.publish(node.name().getBytes(StandardCharsets.UTF_8));
         }
         return node;
     }
