@@ -191,6 +191,7 @@ class DnsIT {
         awaitAddresses(a, WEB, "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4");
         d.node().kill();
         awaitAddresses(a, WEB, "10.0.0.1", "10.0.0.2", "10.0.0.3");
+        agents.awaitBody(a, "/v1/health/state/critical", "\"d\""); // DNS drops it earlier, as a suspect
 
         b.node().kill();
         c.node().kill();
