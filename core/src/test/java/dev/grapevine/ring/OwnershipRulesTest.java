@@ -40,7 +40,7 @@ class OwnershipRulesTest {
         assertThat(members.owners(OwnerTable.EMPTY).participants())
                 .extracting(Participant::name)
                 .containsExactly("n1");
-        assertThat(members.warning(3)).contains("no quorum at n3");
+        assertThat(members.warning(3)).contains("not exclusive at n3");
     }
 
     @Test
