@@ -234,6 +234,7 @@
           <!-- *IT: uses sockets, real time or other programs. No reruns either. -->
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId><version>${surefire.version}</version>
           <configuration>
+            <tempDir>failsafe</tempDir> <!-- it is deleted at the end, when Surefire may still be running -->
             <forkCount>${it.processes}</forkCount>
             <argLine>${test.argLine}</argLine>
             <groups>${test.groups}</groups>
