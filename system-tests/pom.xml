@@ -9,6 +9,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <it.processes>4</it.processes> <!-- these tests mostly wait for other programs -->
+    <test.options>-Dfork.number=${surefire.forkNumber}</test.options> <!-- see Ports -->
   </properties>
   <dependencies>
     <!-- The coverage report covers the modules that are listed here. -->
@@ -42,7 +43,6 @@
       <plugin>
         <!-- Tests tagged "alone" check promises about time, so they do not share the machine with the others. -->
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId>
-        <configuration><systemPropertyVariables><fork.number>${surefire.forkNumber}</fork.number></systemPropertyVariables></configuration>
         <executions>
           <execution>
             <id>default</id>
