@@ -17,6 +17,7 @@ import dev.grapevine.protocol.SortedList;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.runtime.Driver;
@@ -162,7 +163,7 @@ public final class Grapevine implements AutoCloseable {
      * @param name unique in the cluster, 1 to 128 bytes of UTF-8
      */
     public static Builder builder(String name) {
-        return new Builder(name);
+        return new Builder(Objects.requireNonNull(name, "name must not be null"));
     }
 
     void setPendingSeeds(List<String> seeds, Duration coldStartTimeout) {
@@ -329,6 +330,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** Spreads a UTF-8 string as a rumor; see {@link #gossip(byte[])}. */
     public CompletableFuture<Void> gossip(String text) {
+        if (!Wire.isValidUnicode(text)) throw new IllegalArgumentException("text contains an unpaired surrogate");
         return gossip(text.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -538,12 +540,13 @@ public final class Grapevine implements AutoCloseable {
      * Returns the ring with this name, which shards keys across the members. The first call opens it, and from then on this
      * node takes part in it. To only send requests to its owners, use {@link RpcMethod#requestOwner} without opening it.
      *
+     * @param name 1 to 128 bytes of UTF-8
      * @throws RejectedException if this node has opened it with other options, if 64 rings are open, or with a {@link
      *     Builder#partialView}, since a ring needs the full member list
      */
     public Ring ring(String name, RingOptions options) {
         Objects.requireNonNull(options, "options must not be null");
-        if (name.isEmpty()) throw new IllegalArgumentException("ring name must not be empty");
+        Wire.checkName("ring name", name, RpcMessage.MAX_HANDLER_BYTES); // requestOwner needs a method of this name
         if (machine.membership().hasPartialView())
             throw new RejectedException(
                     RejectionReason.UNSUPPORTED, "rings need the full member list and cannot be used with partialView");

@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
+import dev.grapevine.wire.Wire;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -42,6 +43,7 @@ public final class NodeState<V> {
     NodeState(Replica replica, String prefix, CheckedCodec<V> codec) {
         this.replica = replica;
         this.viewPrefix = Objects.requireNonNull(prefix, "prefix must not be null");
+        if (!prefix.isEmpty()) Wire.checkName("prefix", prefix, StateKey.MAX_NAME_BYTES);
         this.codec = codec;
     }
 
@@ -89,6 +91,7 @@ public final class NodeState<V> {
      * their keys.
      */
     public Map<String, V> asMap(String owner) {
+        Grapevine.checkMemberName(owner);
         return MapView.of(() -> keys(owner), key -> get(owner, key));
     }
 

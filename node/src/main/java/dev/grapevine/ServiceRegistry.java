@@ -200,6 +200,7 @@ public final class ServiceRegistry {
 
     /** Returns all instances of a service, including unhealthy ones, sorted by node and id. Names are case-insensitive, as in DNS. */
     public List<Instance> find(String name) {
+        Objects.requireNonNull(name, "name must not be null");
         List<Instance> found = new ArrayList<>();
         Grapevine.Snapshot members = node.snapshot();
         for (Ref ref : index.find(name)) {

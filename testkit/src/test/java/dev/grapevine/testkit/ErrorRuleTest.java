@@ -90,6 +90,11 @@ class ErrorRuleTest {
                     255,
                     size -> node -> query(node).tag(text(size), "v").send(EMPTY)),
             new Limit("method name", 128, size -> node -> node.rpc().method(text(size), Codec.BYTES, Codec.BYTES)),
+            new Limit("ring name", 128, size -> node -> node.ring(text(size))),
+            new Limit(
+                    "node state owner",
+                    128,
+                    size -> node -> node.state().nodeState(Codec.BYTES).asMap(text(size))),
             new Limit("ring key", 1024, size -> node -> method(node).requestOwner(text(size), EMPTY)));
 
     private static final List<Limit> SIZES = List.of(
@@ -120,6 +125,7 @@ class ErrorRuleTest {
                     247,
                     size -> node ->
                             node.services().register(Service.named("web").id(text(size)))),
+            new Limit("node state prefix", 255, size -> node -> node.state().nodeState(text(size), Codec.BYTES)),
             new Limit("deregistered id", 247, size -> node -> node.services().deregister(text(size))),
             new Limit("tags", 507, size -> node -> node.setTags(Map.of("k", text(size)))),
             new Limit("query payload", 1024, size -> node -> query(node).send(new byte[size])),
@@ -140,7 +146,8 @@ class ErrorRuleTest {
             entry("long member in rtt", node -> node.rtt(node.name(), text(129))),
             entry("empty member in coordinate", node -> node.coordinate("")),
             entry("long member in request", node -> method(node).request(text(129), EMPTY)),
-            entry("empty ring name", node -> node.ring("")),
+            entry("surrogate in a ring name", node -> node.ring(LONE_SURROGATE)),
+            entry("surrogate in a rumor", node -> node.gossip(LONE_SURROGATE)),
             entry("empty tag key", node -> node.setTags(Map.of("", "v"))),
             entry("surrogate in a key", node -> map(node).put(LONE_SURROGATE, EMPTY)),
             entry("surrogate in a topic name", node -> node.topic(LONE_SURROGATE, Codec.BYTES)),
@@ -178,6 +185,9 @@ class ErrorRuleTest {
             entry("query tag", node -> query(node).tag("k", null)),
             entry("recipient", node -> method(node).request(null, EMPTY)),
             entry("service", node -> node.services().register(null)),
+            entry("service name", node -> node.services().healthy(null)),
+            entry("node name", node -> Grapevine.builder(null)),
+            entry("owner", node -> node.state().nodeState(Codec.BYTES).asMap(null)),
             entry("timeout", node -> node.initialSync(null)),
             entry("map listener", node -> map(node).onChange(null)),
             entry("topic listener", node -> topic(node).onMessage(null)),
