@@ -392,7 +392,13 @@
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
-            <configuration><systemPropertyVariables><grapevine.nightly>true</grapevine.nightly><grapevine.randomSeeds>100</grapevine.randomSeeds></systemPropertyVariables></configuration>
+            <configuration>
+              <systemPropertyVariables><grapevine.nightly>true</grapevine.nightly><grapevine.randomSeeds>100</grapevine.randomSeeds></systemPropertyVariables>
+              <!-- A parameterized test has its seed only in its display name, which the XML report would leave out. -->
+              <statelessTestsetReporter implementation="org.apache.maven.plugin.surefire.extensions.junit5.JUnit5Xml30StatelessReporter">
+                <usePhrasedTestCaseMethodName>true</usePhrasedTestCaseMethodName>
+              </statelessTestsetReporter>
+            </configuration>
           </plugin>
         </plugins>
       </build>
