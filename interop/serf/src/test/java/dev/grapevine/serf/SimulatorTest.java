@@ -46,8 +46,16 @@ class SimulatorTest {
         return sim;
     }
 
+    /** Retries, as {@code -retry-join} does: a join is one attempt, and nobody looks for a node that never joined. */
     private static void join(Simulation sim, Host host, Host to) {
-        sim.command(host, new SerfCommand.Join(List.of(to.address().toString()), false));
+        CommandResult attempt =
+                sim.command(host, new SerfCommand.Join(List.of(to.address().toString()), false));
+        sim.after(Duration.ofSeconds(30), () -> {
+            boolean hasJoined = attempt.isDone()
+                    && attempt.rejectionReason() == null
+                    && ((SerfCommand.Joined) attempt.result()).reached() > 0;
+            if (!hasJoined && host.isUp()) join(sim, host, to);
+        });
     }
 
     private static long seenAlive(Simulation sim, Host host) {
