@@ -44,10 +44,9 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Test JVMs: how many run at once, and their JIT compiler. -->
     <test.processes>2</test.processes>
-    <it.processes>2</it.processes>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <!-- For modules whose tests compute for minutes. With its defaults, C2 takes as much CPU time as the tests do. -->
-    <test.jit.optimizing>-Xmn256m -XX:MaxInlineLevel=4 -XX:FreqInlineSize=50 -XX:InlineSmallCode=700 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000</test.jit.optimizing>
+    <it.processes>1</it.processes>
+    <test.jit>"@${maven.multiModuleProjectDirectory}/.mvn/c1.options"</test.jit>
+    <test.jit.optimizing>"@${maven.multiModuleProjectDirectory}/.mvn/c2.options"</test.jit.optimizing>
     <test.options/>
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs> <!-- Failsafe does not read skipTests -->
@@ -100,30 +99,6 @@
     <japicmp.version>0.26.1</japicmp.version> <!-- 0.27.0 has no executable jar -->
     <jmh.version>1.37</jmh.version>
     <error-prone.version>2.52.0</error-prone.version>
-    <!--
-      Error Prone's errors, plus the warnings that find bugs; its style warnings are off. They are promoted to errors
-      because javac reports all errors, but with -Werror stops at the first warning.
-    -->
-    <error-prone.checks>
-      -XepDisableAllWarnings
-      -Xep:BigDecimalEquals:ERROR -Xep:BoxedPrimitiveEquality:ERROR
-      -Xep:CatchAndPrintStackTrace:ERROR -Xep:CatchFail:ERROR -Xep:ClassCanBeStatic:ERROR
-      -Xep:DefaultCharset:ERROR -Xep:EmptyCatch:ERROR -Xep:EqualsUnsafeCast:ERROR -Xep:FallThrough:ERROR
-      -Xep:Finally:ERROR -Xep:FloatCast:ERROR -Xep:GetClassOnEnum:ERROR
-      -Xep:HidingField:ERROR -Xep:InconsistentCapitalization:ERROR -Xep:InconsistentHashCode:ERROR
-      -Xep:IncrementInForLoopAndHeader:ERROR -Xep:IntLongMath:ERROR -Xep:InvalidParam:ERROR
-      -Xep:InvalidThrows:ERROR -Xep:IterableAndIterator:ERROR -Xep:LogicalAssignment:ERROR
-      -Xep:MathAbsoluteNegative:ERROR -Xep:MissingCasesInEnumSwitch:ERROR -Xep:MissingOverride:ERROR
-      -Xep:ModifiedButNotUsed:ERROR -Xep:ModifyCollectionInEnhancedForLoop:ERROR -Xep:MutablePublicArray:ERROR
-      -Xep:NarrowingCompoundAssignment:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:NonOverridingEquals:ERROR
-      -Xep:NotJavadoc:ERROR -Xep:ObjectToString:ERROR -Xep:OrphanedFormatString:ERROR -Xep:ParameterName:ERROR
-      -Xep:PrimitiveAtomicReference:ERROR -Xep:ReferenceEquality:ERROR -Xep:ReturnFromVoid:ERROR
-      -Xep:ShortCircuitBoolean:ERROR -Xep:StreamResourceLeak:ERROR -Xep:StringCaseLocaleUsage:ERROR
-      -Xep:SynchronizeOnNonFinalField:ERROR -Xep:ThreadLocalUsage:ERROR
-      -Xep:ThreadPriorityCheck:ERROR -Xep:TypeEquals:ERROR -Xep:UnnecessaryAssignment:ERROR
-      -Xep:UnsynchronizedOverridesSynchronized:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR
-      -Xep:UnusedVariable:ERROR -Xep:WaitNotInLoop:ERROR
-    </error-prone.checks>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.101.0</palantir-java-format.version>
     <!-- Programs from conda-forge that tests run against: scripts/conda-program -->
@@ -315,32 +290,22 @@
 
   <profiles>
     <profile>
-      <!-- Error Prone and NullAway. They need the exports in .mvn/jvm.config. -Dfast turns them off. -->
+      <!-- Writes the class paths for scripts/analyze. -->
       <id>analysis</id>
-      <activation><property><name>!fast</name></property></activation>
+      <dependencies>
+        <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${error-prone.version}</version><scope>test</scope></dependency>
+        <dependency><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version><scope>test</scope></dependency>
+      </dependencies>
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <annotationProcessorPaths>
-                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${error-prone.version}</version></path>
-                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-              </annotationProcessorPaths>
-              <compilerArgs combine.children="append">
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              </compilerArgs>
-            </configuration>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>
             <executions>
               <execution>
-                <id>default-compile</id>
-                <configuration><compilerArgs combine.children="append"><arg>-Xplugin:ErrorProne ${error-prone.checks} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.grapevine -XepOpt:NullAway:JSpecifyMode=true</arg></compilerArgs></configuration>
-              </execution>
-              <execution>
-                <id>default-testCompile</id>
-                <configuration><compilerArgs combine.children="append"><arg>-Xplugin:ErrorProne ${error-prone.checks} -Xep:NullAway:OFF</arg></compilerArgs></configuration>
+                <id>analysis</id>
+                <phase>test-compile</phase>
+                <goals><goal>build-classpath</goal></goals>
+                <configuration><outputFile>${project.build.directory}/analysis.classpath</outputFile></configuration>
               </execution>
             </executions>
           </plugin>

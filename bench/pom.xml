@@ -22,16 +22,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- No lint or Error Prone here: they would fail on JMH's generated code. -->
-          <annotationProcessorPaths combine.self="override">
+          <!-- No lint here: it would fail on JMH's generated code. -->
+          <annotationProcessorPaths>
             <path><groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId><version>${jmh.version}</version></path>
           </annotationProcessorPaths>
           <compilerArgs combine.self="override"/>
         </configuration>
-        <executions>
-          <execution><id>default-compile</id><configuration><compilerArgs combine.self="override"/></configuration></execution>
-          <execution><id>default-testCompile</id><configuration><compilerArgs combine.self="override"/></configuration></execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>

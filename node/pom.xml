@@ -5,6 +5,7 @@
   <artifactId>grapevine</artifactId>
   <name>Grapevine</name>
   <description>The embeddable gossip node: runtime and public API.</description>
+  <properties><it.processes>2</it.processes></properties> <!-- nearly all other modules wait for this one -->
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

@@ -51,7 +51,7 @@
         <!-- Writes the metadata of the properties, with which editors complete and explain them. -->
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <annotationProcessorPaths combine.children="append">
+          <annotationProcessorPaths>
             <path><groupId>org.springframework.boot</groupId><artifactId>spring-boot-configuration-processor</artifactId><version>${spring-boot.version}</version></path>
           </annotationProcessorPaths>
         </configuration>

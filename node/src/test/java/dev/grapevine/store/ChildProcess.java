@@ -34,8 +34,7 @@ public final class ChildProcess implements AutoCloseable {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         List<String> command = new ArrayList<>(List.of(
                 java,
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
+                "@../.mvn/c1.options",
                 "-Xmx64m",
                 "-Dslf4j.internal.verbosity=ERROR",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",

@@ -45,7 +45,7 @@ class AddressChoiceIT {
                 NETWORK + setUp + "\nexec \"$@\"",
                 "sh",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
+                "@../.mvn/c1.options",
                 "-cp",
                 System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                 main.getName()));

@@ -77,8 +77,7 @@ class LeasePartitionIT {
         List<String> command = new ArrayList<>(network.on(host));
         command.addAll(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
+                "@../.mvn/c1.options",
                 "-Xmx64m",
                 "-cp",
                 System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),

@@ -31,8 +31,8 @@ class ReconcilerTest {
         long[] union = LongStream.concat(Arrays.stream(sets.local()), Arrays.stream(sets.remoteOnly()))
                 .sorted()
                 .toArray();
-        assertThat(pair.sets.get(0).toArray()).containsExactly(union);
-        assertThat(pair.sets.get(1).toArray()).containsExactly(union);
+        assertThat(pair.sets.get(0).toArray()).isEqualTo(union);
+        assertThat(pair.sets.get(1).toArray()).isEqualTo(union);
     }
 
     @ParameterizedTest(name = "{0} entries")

@@ -90,8 +90,7 @@ class RecordAndReplayIT {
         Path folder = Recording.find(encrypted).getFirst();
         Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
+                        "@../.mvn/c1.options",
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "dev.grapevine.cli.Main",

@@ -92,8 +92,7 @@ class ThreeInstancesIT {
     private void start(String service, String name, String bind, String seeds) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
+                "@../../.mvn/c1.options",
                 "-cp",
                 System.getProperty("java.class.path"),
                 Shop.class.getName(),
