@@ -163,9 +163,14 @@ public record MembershipSettings(
         return (long) (suspicionTimeoutNanos * Math.max(1, Math.log10(Math.max(1, members))));
     }
 
-    /** Returns the retransmit limit of an update in a cluster of {@code members} (memberlist's formula). */
+    /**
+     * Returns the retransmit limit of an update in a cluster of {@code members}. From ten members on, it is memberlist's
+     * formula. Below that, the formula gives four, which misses about {@code e^-4} of the members even without loss (Demers
+     * et al. 1987, §1.4), so it applies only if one round reaches all.
+     */
     public int retransmitLimit(int members) {
-        return RETRANSMIT_MULTIPLIER * Math.max(1, (int) Math.ceil(Math.log10(members + 1.0)));
+        int digits = (int) Math.ceil(Math.log10(members + 1.0));
+        return RETRANSMIT_MULTIPLIER * Math.max(members - 1 <= gossipFanout() ? 1 : 2, digits);
     }
 
     /**

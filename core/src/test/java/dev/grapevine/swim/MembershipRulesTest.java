@@ -29,9 +29,9 @@ class MembershipRulesTest {
 
     @Test
     void retransmissionsGrowWithTheLogarithmOfTheClusterSize() {
-        int unit = LAN.retransmitLimit(9);
+        int unit = LAN.retransmitLimit(4);
         assertThat(unit).isPositive();
-        assertThat(IntStream.of(10, 99, 100, 1_000).map(LAN::retransmitLimit))
+        assertThat(IntStream.of(5, 99, 100, 1_000).map(LAN::retransmitLimit))
                 .containsExactly(2 * unit, 2 * unit, 3 * unit, 4 * unit);
     }
 
