@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.coordinates.engine.CoordinateCommand;
 import dev.grapevine.core.Address;
@@ -72,7 +73,8 @@ import org.jspecify.annotations.Nullable;
  * duration, a value that the codec cannot encode) throws {@link IllegalArgumentException}, or {@link
  * NullPointerException} for null, from the call, and changes nothing. Everything that depends on the state of the node or
  * the cluster is a {@link GrapevineException}, which fails the future if the method returns one and is thrown otherwise.
- * A closed node rejects what needs the cluster with {@link RejectionReason#CLOSED}; its last state can still be read.
+ * A closed node rejects what needs the cluster with {@link RejectionReason#CLOSED}, including new rings, topics and
+ * request handlers; its last state can still be read.
  *
  * <p>The node's threads are daemon threads and do not keep the JVM alive. Call {@link #close}, for example from a
  * shutdown hook, to leave the cluster gracefully.
@@ -163,7 +165,7 @@ public final class Grapevine implements AutoCloseable {
      * @param name unique in the cluster, 1 to 128 bytes of UTF-8
      */
     public static Builder builder(String name) {
-        return new Builder(Objects.requireNonNull(name, "name must not be null"));
+        return new Builder(checkMemberName(name));
     }
 
     void setPendingSeeds(List<String> seeds, Duration coldStartTimeout) {
@@ -224,9 +226,9 @@ public final class Grapevine implements AutoCloseable {
         return fresh;
     }
 
-    /** Returns the member with this name; empty if it is unknown. */
+    /** Returns the member with this name; empty if it is unknown. Check untrusted input with {@link Member#isValidName}. */
     public Optional<Member> member(String name) {
-        Objects.requireNonNull(name, "name must not be null");
+        checkMemberName(name);
         Snapshot cached = snapshot;
         return Optional.ofNullable(
                 cached.version() == router.version()
@@ -250,6 +252,7 @@ public final class Grapevine implements AutoCloseable {
      * @throws ClusterTimeoutException on timeout or interrupt; the interrupt flag is preserved
      */
     public void awaitMembers(int count, Duration timeout) {
+if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
         if (!waitFor(() -> router.live() >= count, timeout)) {
             throw new ClusterTimeoutException(
                     name + " timed out after " + timeout.toMillis() + " ms waiting for "
@@ -372,7 +375,7 @@ public final class Grapevine implements AutoCloseable {
      * @return empty if the member is unknown
      */
     public List<Evidence> why(String member) {
-        Objects.requireNonNull(member, "member must not be null");
+        checkMemberName(member);
         return driver.read(() -> List.copyOf(machine.membership().why(member)));
     }
 
@@ -384,7 +387,7 @@ public final class Grapevine implements AutoCloseable {
      * @return empty if the member is unknown, or this node keeps no such statistics of it
      */
     public OptionalDouble phi(String member) {
-        Objects.requireNonNull(member, "member must not be null");
+        checkMemberName(member);
         return driver.read(() -> machine.membership().phi(member));
     }
 
@@ -498,6 +501,10 @@ public final class Grapevine implements AutoCloseable {
     public <T> Topic<T> topic(String name, Codec<T> codec, TopicOptions options) {
         Objects.requireNonNull(options, "options must not be null");
         CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", name, decodingFailures);
+if (!openTopics.isOpen(name)) {
+OpenTopics.checkName(name);
+RejectedException.throwIfClosed(driver, "open topic " + name);
+}
         return new Topic<>(listeners, topics, openTopics.open(name, options), options, checked);
     }
 
@@ -546,7 +553,7 @@ public final class Grapevine implements AutoCloseable {
      */
     public Ring ring(String name, RingOptions options) {
         Objects.requireNonNull(options, "options must not be null");
-        Wire.checkName("ring name", name, RpcMessage.MAX_HANDLER_BYTES); // requestOwner needs a method of this name
+        Ring.checkName(name);
         if (machine.membership().hasPartialView())
             throw new RejectedException(
                     RejectionReason.UNSUPPORTED, "rings need the full member list and cannot be used with partialView");
@@ -697,7 +704,7 @@ public final class Grapevine implements AutoCloseable {
 
         /** Selects the timeouts for a kind of network: {@code LOCAL}, {@code LAN} (the default) or {@code WAN}. */
         public Builder profile(Profile profile) {
-            config.profile = profile;
+            config.profile = Objects.requireNonNull(profile, "profile must not be null");
             return this;
         }
 
@@ -886,7 +893,7 @@ public final class Grapevine implements AutoCloseable {
          * default nothing is persisted. Each node needs its own directory.
          */
         public Builder dataDirectory(Path directory) {
-            config.dataDirectory = directory;
+            config.dataDirectory = Objects.requireNonNull(directory, "dataDirectory must not be null");
             return this;
         }
 
@@ -913,13 +920,14 @@ public final class Grapevine implements AutoCloseable {
 
         /** Sets how rumors are exchanged: push, pull or push-pull (the default). */
         public Builder gossipMode(GossipMode mode) {
-            config.gossipMode = mode;
+            config.gossipMode = Objects.requireNonNull(mode, "gossipMode must not be null");
             return this;
         }
 
         /** Sets the number of random peers contacted in each rumor round, {@code 1..32}; the default is 1. */
         public Builder fanout(int fanout) {
-            config.fanout = fanout;
+            RumorSettings.checkFanout(fanout);
+config.fanout = fanout;
             return this;
         }
 
@@ -934,7 +942,7 @@ public final class Grapevine implements AutoCloseable {
          * may block or run tasks on the calling thread. A listener that blocks holds one of its threads.
          */
         public Builder executor(Executor executor) {
-            config.executor = executor;
+            config.executor = Objects.requireNonNull(executor, "executor must not be null");
             return this;
         }
 
@@ -1014,7 +1022,7 @@ public final class Grapevine implements AutoCloseable {
          * @param setup called with the node before any event is delivered, so the listeners it adds miss nothing
          */
         public Grapevine start(Consumer<? super Grapevine> setup) {
-            return new NodeLauncher(config).start(setup);
+            return new NodeLauncher(config).start(Objects.requireNonNull(setup, "setup must not be null"));
         }
     }
 }

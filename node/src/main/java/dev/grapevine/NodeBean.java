@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.membership.Member;
 import dev.grapevine.core.RejectionReason;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -64,7 +65,7 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
 
     @Override
     public String why(String member) {
-        return node.describe(member);
+        return Member.isValidName(member) ? node.describe(member) : "";
     }
 
     @Override

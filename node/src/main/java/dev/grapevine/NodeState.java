@@ -48,7 +48,7 @@ public final class NodeState<V> {
     }
 
     private String stored(String key) {
-        return viewPrefix.concat(key); // unlike +, it rejects null
+        return Replica.checkKey(viewPrefix.concat(key)); // unlike +, concat rejects null
     }
 
     /**
@@ -58,7 +58,7 @@ public final class NodeState<V> {
      */
     public Optional<V> get(String owner, String key) {
         String stored = stored(key);
-        return replica.reader(owner, "").apply(stored).map(bytes -> decode(owner, stored, bytes));
+        return replica.reader(Grapevine.checkMemberName(owner), "").apply(stored).map(bytes -> decode(owner, stored, bytes));
     }
 
     private V decode(String owner, String stored, byte[] bytes) {
@@ -76,7 +76,8 @@ public final class NodeState<V> {
 
     /** Like {@link #keys(String)}, for the keys with this prefix. */
     public Set<String> keys(String owner, String prefix) {
-        String start = stored(prefix);
+        Grapevine.checkMemberName(owner);
+String start = stored(prefix);
         Set<String> keys = new TreeSet<>();
         Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
             if (entry.hasValue() && key.name().startsWith(start))
@@ -167,7 +168,7 @@ public final class NodeState<V> {
     /** Like {@link #onChange(Consumer)}, for one key on one node. */
     public Subscription onKeyChange(String owner, String key, Consumer<? super Change<V>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        return listen(StateKey.nodeState(owner, stored(key))::equals, listener);
+        return listen(StateKey.nodeState(Grapevine.checkMemberName(owner), stored(key))::equals, listener);
     }
 
     private Subscription listen(Predicate<StateKey> keys, Consumer<? super Change<V>> listener) {

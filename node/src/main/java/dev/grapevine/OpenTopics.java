@@ -31,9 +31,13 @@ final class OpenTopics {
     private final Map<String, Opened> topics = new ConcurrentHashMap<>(); // changed under the lock of this
     private final ReferenceQueue<PublisherId> unused = new ReferenceQueue<>();
 
+static void checkName(String name) {
+Wire.checkName("topic name", name, PublisherId.MAX_TOPIC_BYTES);
+}
+
     /** Returns the name and the options in the form that the machine takes. */
     static PublisherId idOf(String name, TopicOptions options) {
-        Wire.checkName("topic name", name, PublisherId.MAX_TOPIC_BYTES);
+        checkName(name);
         return new PublisherId(
                 name, "-", 0, options.guarantee(), (int) options.retention().toMillis());
     }
@@ -64,6 +68,10 @@ final class OpenTopics {
         }
         return id;
     }
+
+boolean isOpen(String name) {
+return topics.containsKey(name);
+}
 
     int size() {
         return topics.size();

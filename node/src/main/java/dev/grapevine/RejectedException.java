@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.runtime.Driver;
 import dev.grapevine.core.RejectionReason;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -30,4 +31,9 @@ public final class RejectedException extends GrapevineException {
     public boolean isRetryable() {
         return reason.isRetryable();
     }
+
+/** Rejects an action, such as {@code open ring jobs}, if the node has stopped. */
+static void throwIfClosed(Driver driver, String action) {
+if (driver.closed().isDone()) throw new RejectedException(RejectionReason.CLOSED, "cannot " + action + ": the node is closed");
+}
 }

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.wire.Wire;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
@@ -53,6 +54,7 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
 
     /** Returns the keys of a namespace that have this prefix and a value, in ascending order. */
     Set<String> names(String namespace, String prefix) {
+Objects.requireNonNull(prefix, "prefix must not be null");
         Set<String> names = new TreeSet<>();
         Namespaces.forEachEntry(store(), namespace, (key, entry) -> {
             if (entry.hasValue() && key.name().startsWith(prefix)) names.add(key.name());
@@ -109,6 +111,12 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         update.check();
         return writes.add(update);
     }
+
+/** Returns the key, or throws {@link IllegalArgumentException} if no entry can have it. */
+static String checkKey(String key) {
+if (!key.isEmpty()) Wire.checkName("key", key, StateKey.MAX_NAME_BYTES);
+return key;
+}
 
     Subscription listen(Predicate<StateKey> keys, Consumer<StateEvent.Changed> listener) {
         return listeners.addCoalescing(Coalescing.STATE, change -> keys.test(change.key()), listener);

@@ -1,5 +1,7 @@
 package dev.grapevine;
 
+import dev.grapevine.rpc.RpcMessage;
+import dev.grapevine.wire.Wire;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.ring.Assignment;
 import dev.grapevine.ring.Deadline;
@@ -37,7 +39,7 @@ import java.util.function.Predicate;
  * the new owner owns the key, unless the old owner has lost its lease or, in a ring that is not exclusive, was declared failed.
  *
  * <p>A member's {@code weight} tag, an integer from 0 to 1000 (default 1), sets its relative share of the keys. Its
- * {@code zone} tag names its failure domain. Thread-safe; no method blocks.
+ * {@code zone} tag names its failure domain. A key is 1 to 1024 bytes of UTF-8. Thread-safe; no method blocks.
  */
 public final class Ring {
     private final String name;
@@ -60,6 +62,20 @@ public final class Ring {
                 new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", ""), Deadline.PAST);
     }
 
+/** Limits the name to that of a method, which {@link RpcMethod#requestOwner} needs. */
+static void checkName(String name) {
+Wire.checkName("ring name", name, RpcMessage.MAX_HANDLER_BYTES);
+}
+
+static void checkKey(String key) {
+Wire.checkName("key", key, RpcMessage.MAX_KEY_BYTES);
+}
+
+static int slotOf(String key, long ringId) {
+checkKey(key);
+return Slots.of(key, ringId);
+}
+
     void open() {
         if (!driver.post(new RingCommand.Open(name, options.settings()))
                 && !driver.closed().isDone())
@@ -72,7 +88,7 @@ public final class Ring {
      * #unavailableReason}.
      */
     public Optional<String> owner(String key) {
-        return table().owner(Slots.of(key, id));
+        return table().owner(slotOf(key, id));
     }
 
     /**
@@ -83,7 +99,7 @@ public final class Ring {
      */
     public List<String> owners(String key, int count) {
         if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
-        return table().owners(Slots.of(key, id), count);
+        return table().owners(slotOf(key, id), count);
     }
 
     /** Returns the number of members that keys are spread over; empty while this node knows of no owners. */
@@ -104,7 +120,7 @@ public final class Ring {
      */
     public boolean owns(String key) {
         State now = state;
-        return now.ring.owned().slots().contains(Slots.of(key, id)) && isValid(now);
+        return now.ring.owned().slots().contains(slotOf(key, id)) && isValid(now);
     }
 
     /**
@@ -114,7 +130,7 @@ public final class Ring {
      */
     public OptionalLong fencingToken(String key) {
         State now = state;
-        long token = now.ring.owned().token(Slots.of(key, id));
+        long token = now.ring.owned().token(slotOf(key, id));
         return token != 0 && isValid(now) ? OptionalLong.of(token) : OptionalLong.empty();
     }
 

@@ -25,7 +25,8 @@ public final class RingOwners {
 
     /** Returns the owners among the live members that take part in the ring with this name. */
     public static RingOwners of(String ring, List<Member> members) {
-        long ringId = RingMembers.idOf(ring);
+        Ring.checkName(ring);
+long ringId = RingMembers.idOf(ring);
         return new RingOwners(ringId, RingMembers.of(ringId, members).owners(OwnerTable.EMPTY));
     }
 
@@ -34,7 +35,8 @@ public final class RingOwners {
      * removed}. Use it to place data on disks, which should not move for a restart or a partition.
      */
     public static RingOwners includingFailed(String ring, List<Member> members) {
-        long ringId = RingMembers.idOf(ring);
+        Ring.checkName(ring);
+long ringId = RingMembers.idOf(ring);
         return new RingOwners(ringId, RingMembers.ownersIncludingFailed(ringId, members));
     }
 
@@ -45,11 +47,11 @@ public final class RingOwners {
      */
     public List<String> owners(String key, int count) {
         if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
-        return table.owners(Slots.of(key, ringId), count);
+        return table.owners(Ring.slotOf(key, ringId), count);
     }
 
     /** Returns the name of the member that owns a key, or is about to; empty if the ring has no members. */
     public Optional<String> owner(String key) {
-        return table.owner(Slots.of(key, ringId));
+        return table.owner(Ring.slotOf(key, ringId));
     }
 }

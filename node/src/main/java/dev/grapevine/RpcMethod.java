@@ -95,7 +95,7 @@ public final class RpcMethod<Q, R> {
      * @throws IllegalArgumentException if an argument is out of range, or the codec cannot encode the request
      */
     public CompletableFuture<Response<R>> requestOwner(String key, Q request, Duration timeout) {
-        Wire.checkName("key", key, RpcMessage.MAX_KEY_BYTES);
+        Ring.checkKey(key);
         long nanos = Waits.toNanos(timeout);
         RpcProtocol.checkTimeout(nanos);
         return decode(key, ownerRequests.send(name, key, encode(key, request).clone(), nanos));

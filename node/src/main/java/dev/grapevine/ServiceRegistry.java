@@ -177,7 +177,6 @@ public final class ServiceRegistry {
 
     /** Returns the {@linkplain #setNodeChecks checks of a member}, sorted by id. */
     public List<Check> nodeChecks(String member) {
-        if (!canBeMember(member)) return List.of();
         return state.get(member, NODE_CHECKS).map(ServiceCodec::parseChecks).orElse(List.of());
     }
 
@@ -260,11 +259,7 @@ public final class ServiceRegistry {
 
     /** Returns the encoded services of a member, ascending by id. */
     private Map<String, String> textsOf(String owner) {
-        return canBeMember(owner) ? registrations.asMap(owner) : Map.of();
-    }
-
-    private static boolean canBeMember(String name) {
-        return !name.isEmpty() && Wire.utf8Size(name) <= Member.MAX_NAME_BYTES;
+        return registrations.asMap(owner);
     }
 
     private static boolean hasNewValue(Changed change) {

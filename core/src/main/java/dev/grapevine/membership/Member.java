@@ -93,6 +93,11 @@ public record Member(
         return rings;
     }
 
+    /** Returns whether a member can have this name. A node's methods throw for any other. */
+public static boolean isValidName(String name) {
+return !name.isEmpty() && Wire.utf8Size(name) <= MAX_NAME_BYTES && Wire.isValidUnicode(name);
+}
+
     // Compares the most selective fields first, because a mass join compares millions of members.
     @Override
     public boolean equals(@Nullable Object other) {

@@ -13,6 +13,11 @@ import dev.grapevine.core.GossipMode;
 public record RumorSettings(long intervalNanos, int fanout, GossipMode mode, boolean continuous) {
     public RumorSettings {
         if (intervalNanos <= 0) throw new IllegalArgumentException("intervalNanos must be positive: " + intervalNanos);
-        if (fanout < 1 || fanout > 32) throw new IllegalArgumentException("fanout must be in 1..32: " + fanout);
+        checkFanout(fanout);
     }
+
+/** Throws {@link IllegalArgumentException} if the fanout is out of range. */
+public static void checkFanout(int fanout) {
+if (fanout < 1 || fanout > 32) throw new IllegalArgumentException("fanout must be in 1..32: " + fanout);
+}
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.recorder;
 
+import java.util.Objects;
 import java.nio.file.Path;
 
 /**
@@ -16,6 +17,7 @@ public record RecorderSettings(Path directory, long maxBytes) {
     private static final long DEFAULT_MAX_BYTES = 64 << 20;
 
     public RecorderSettings {
+Objects.requireNonNull(directory, "recording directory must not be null");
         if (maxBytes < MIN_BYTES)
             throw new IllegalArgumentException("recording maxBytes must be at least " + MIN_BYTES + ": " + maxBytes);
     }

@@ -12,6 +12,7 @@ import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.RingOwners;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineException;
@@ -95,12 +96,30 @@ class ErrorRuleTest {
                     "node state owner",
                     128,
                     size -> node -> node.state().nodeState(Codec.BYTES).asMap(text(size))),
+new Limit("key of owner", 1024, size -> node -> node.ring("r").owner(text(size))),
+new Limit("key of owners", 1024, size -> node -> node.ring("r").owners(text(size), 1)),
+new Limit("key of owns", 1024, size -> node -> node.ring("r").owns(text(size))),
+new Limit("key of fencingToken", 1024, size -> node -> node.ring("r").fencingToken(text(size))),
+new Limit("key of RingOwners", 1024, size -> node -> RingOwners.of("r", List.of()).owner(text(size))),
+new Limit("name of RingOwners", 128, size -> node -> RingOwners.of(text(size), List.of())),
+new Limit("node name", 128, size -> node -> Grapevine.builder(text(size))),
+new Limit("member", 128, size -> node -> node.member(text(size))),
+new Limit("member of why", 128, size -> node -> node.why(text(size))),
+new Limit("member of phi", 128, size -> node -> node.phi(text(size))),
+new Limit("member of services", 128, size -> node -> node.services().of(text(size))),
+new Limit("member of nodeChecks", 128, size -> node -> node.services().nodeChecks(text(size))),
+new Limit("owner of get", 128, size -> node -> node.state().nodeState(Codec.BYTES).get(text(size), "k")),
+new Limit("owner of keys", 128, size -> node -> node.state().nodeState(Codec.BYTES).keys(text(size))),
+new Limit("fanout", 32, size -> node -> Grapevine.builder("n").fanout(size)),
             new Limit("ring key", 1024, size -> node -> method(node).requestOwner(text(size), EMPTY)));
 
     private static final List<Limit> SIZES = List.of(
             new Limit("rumor", MIB, size -> node -> node.gossip(new byte[size])),
             new Limit("message", 64 * MIB, size -> node -> topic(node).publish(new byte[size])),
             new Limit("map key", 255, size -> node -> map(node).put(text(size), EMPTY)),
+new Limit("watched map key", 255, size -> node -> map(node).onKeyChange(text(size), change -> {})),
+new Limit("watched multi-value key", 255, size -> node -> node.state().multiValueMap("m", Codec.BYTES).onKeyChange(text(size), change -> {})),
+new Limit("watched node state key", 255, size -> node -> node.state().nodeState(Codec.BYTES).onKeyChange(text(size), change -> {})),
             new Limit("removed key", 255, size -> node -> map(node).remove(text(size))),
             new Limit("map value", 16 * MIB, size -> node -> map(node).put("k", new byte[size])),
             new Limit("putAll key", 255, size -> node -> map(node).putAll(sorted("a", text(size)))),
@@ -155,6 +174,7 @@ class ErrorRuleTest {
             entry("short key in install", node -> node.keyring().install(new byte[31])),
             entry("short key in use", node -> node.keyring().use(new byte[31])),
             entry("short key in remove", node -> node.keyring().remove(new byte[31])),
+entry("negative member count", node -> { node.awaitMembers(-1); return node; }),
             entry("NaN", node -> node.aggregate("a").contribute(Double.NaN)),
             entry("negative time to live", node -> map(node).put("k", EMPTY, NEGATIVE)),
             entry("negative initialSync", node -> node.initialSync(NEGATIVE)),
@@ -187,6 +207,13 @@ class ErrorRuleTest {
             entry("service", node -> node.services().register(null)),
             entry("service name", node -> node.services().healthy(null)),
             entry("node name", node -> Grapevine.builder(null)),
+entry("profile", node -> Grapevine.builder("n").profile(null)),
+entry("gossipMode", node -> Grapevine.builder("n").gossipMode(null)),
+entry("dataDirectory", node -> Grapevine.builder("n").dataDirectory(null)),
+entry("executor", node -> Grapevine.builder("n").executor(null)),
+entry("record", node -> Grapevine.builder("n").record(null)),
+entry("start", node -> Grapevine.builder("n").start(null)),
+entry("prefix", node -> map(node).keys(null)),
             entry("owner", node -> node.state().nodeState(Codec.BYTES).asMap(null)),
             entry("timeout", node -> node.initialSync(null)),
             entry("map listener", node -> map(node).onChange(null)),
@@ -212,6 +239,12 @@ class ErrorRuleTest {
             entry("register", node -> node.services().register(Service.named("web"))),
             entry("deregister", node -> node.services().deregister("web")),
             entry("setNodeChecks", node -> node.services().setNodeChecks(List.of())));
+
+    private static final Map<String, Call> OPENINGS = table(
+entry("ring", node -> node.ring("new")),
+entry("topic", node -> node.topic("new", Codec.BYTES)),
+entry("RPC handler", node -> method(node).onRequest(request -> {})),
+entry("query handler", node -> query(node).onRequest(request -> {})));
 
     /** The operations that go through the command queue. */
     private static final Map<String, Call> COMMANDS = table(
@@ -239,6 +272,8 @@ class ErrorRuleTest {
         for (Limit name : NAMES) wrong.put("empty " + name.name(), name.call().apply(0));
         for (Limit limit : limits())
             wrong.put("oversized " + limit.name(), limit.call().apply(limit.limit() + 1));
+        topic(node);
+        node.ring("r");
         long digest = node.state().status().digest();
 
         assertAll(node, wrong, ILLEGAL_ARGUMENT);
@@ -281,12 +316,16 @@ class ErrorRuleTest {
     @GrapevineTest(nodes = 2, seeds = 1)
     void aClosedOrKilledNodeRejectsEveryOperation(SimulatedCluster cluster) {
         List<Grapevine> nodes = List.copyOf(cluster.nodes());
+        nodes.forEach(ErrorRuleTest::topic);
+        nodes.forEach(node -> node.ring("open"));
         nodes.get(0).close();
         nodes.get(1).kill();
         for (Grapevine node : nodes) {
             for (Map<String, Call> calls : List.of(SHARED_WRITES, OWN_WRITES, COMMANDS))
                 assertAll(node, calls, fails(CLOSED));
             assertThat(outcome(() -> awaitMembers(node, SECOND))).isEqualTo(thrown(CLOSED));
+assertAll(node, OPENINGS, thrown(CLOSED));
+assertThat(node.ring("open").owns("k")).isFalse();
             assertThat(node.members()).isNotEmpty();
         }
     }

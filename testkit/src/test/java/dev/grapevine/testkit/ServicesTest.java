@@ -45,7 +45,7 @@ class ServicesTest {
                     .hasSize(1_501)
                     .map(found -> found.service().id())
                     .isSorted();
-            assertThat(node.services().of("no such member".repeat(20))).isEmpty();
+            assertThat(node.services().of("no such member")).isEmpty();
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import java.util.Optional;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
@@ -52,7 +53,7 @@ final class AgentEndpoints {
 
     /** Removes a failed member with all its services. Idempotent, since clients call it once per service. */
     Response removeNode(String name) {
-        Member member = node.member(name).orElseThrow(() -> new HttpException(404, "unknown member '" + name + "'"));
+        Member member = Optional.of(name).filter(Member::isValidName).flatMap(node::member).orElseThrow(() -> new HttpException(404, "unknown member '" + name + "'"));
         if (member.isLive())
             throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");
         if (member.status() != Status.LEFT)

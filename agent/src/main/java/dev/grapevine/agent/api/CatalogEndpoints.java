@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import dev.grapevine.membership.Member;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.api.Consul.AgentService;
@@ -225,7 +226,8 @@ final class CatalogEndpoints {
     private Duration rtt(String from, String to) {
         if (from.equals(to)) return Duration.ZERO;
         // The client may name anything, and an external host is no member.
-        if (node.member(from).isEmpty() || node.member(to).isEmpty()) return UNKNOWN_RTT;
+        if (!Member.isValidName(from) || !Member.isValidName(to)) return UNKNOWN_RTT;
+if (node.member(from).isEmpty() || node.member(to).isEmpty()) return UNKNOWN_RTT;
         return node.rtt(from, to)
                 .completeOnTimeout(UNKNOWN_RTT, 1, TimeUnit.SECONDS)
                 .exceptionally(failure -> UNKNOWN_RTT)

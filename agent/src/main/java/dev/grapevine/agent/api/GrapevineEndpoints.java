@@ -116,7 +116,7 @@ final class GrapevineEndpoints {
 
     Response why(Request request) {
         String name = request.pathParam();
-        if (node.member(name).isEmpty()) throw new HttpException(404, "unknown member '" + name + "'");
+        if (!Member.isValidName(name) || node.member(name).isEmpty()) throw new HttpException(404, "unknown member '" + name + "'");
         return Response.json(
                 new MemberEvidence(name, node.describe(name).lines().toList()));
     }

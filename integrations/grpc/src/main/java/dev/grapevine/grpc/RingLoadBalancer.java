@@ -83,12 +83,20 @@ final class RingLoadBalancer extends LoadBalancer {
         String ring = resolved.getLoadBalancingPolicyConfig() instanceof String name && !name.isEmpty()
                 ? name
                 : lookup.service();
+RingOwners owners;
+try {
+owners = RingOwners.of(ring, lookup.members());
+} catch (IllegalArgumentException e) {
+Status error = Status.UNAVAILABLE.withDescription(e.getMessage());
+handleNameResolutionError(error);
+return error;
+}
         Map<EquivalentAddressGroup, Connection> before = connections;
         connections = new LinkedHashMap<>();
         for (EquivalentAddressGroup endpoint : lookup.endpoints())
             connections.computeIfAbsent(
                     endpoint, same -> before.containsKey(same) ? before.remove(same) : new Connection(same));
-        routing = new Routing(lookup, ring, RingOwners.of(ring, lookup.members()));
+        routing = new Routing(lookup, ring, owners);
         updatePicker();
         before.values().forEach(Connection::shutdown); // only now does no new call pick them
         return Status.OK;

@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import java.util.Optional;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import java.time.Instant;
@@ -51,7 +52,7 @@ final class GrapevineEndpoint {
     @ReadOperation
     @Nullable
     MemberDetails why(@Selector String name) {
-        return node.member(name)
+        return Optional.of(name).filter(Member::isValidName).flatMap(node::member)
                 .map(member -> new MemberDetails(
                         MemberInfo.of(member),
                         node.why(name).stream()
