@@ -98,7 +98,7 @@ final class MapView<V> extends AbstractMap<String, V> {
     }
 
     /** Traverses a copy. The default spliterator would take the size from another one, and fail if they differ. */
-    private static class LiveSet<E> extends AbstractSet<E> {
+    static class LiveSet<E> extends AbstractSet<E> {
         private final Supplier<List<E>> copy;
 
         LiveSet(Supplier<List<E>> copy) {

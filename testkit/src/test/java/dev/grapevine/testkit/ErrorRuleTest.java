@@ -12,6 +12,8 @@ import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Set;
+import dev.grapevine.ORSet;
 import dev.grapevine.RingOwners;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
@@ -440,6 +442,17 @@ assertThat(node.ring("open").owns("k")).isFalse();
                         RingOptions.exclusive(3).toString(),
                         RingOptions.exclusive(5).toString());
     }
+
+@GrapevineTest(nodes = 1, seeds = 1)
+void aSetAddsAllElementsOrNoneAndItsViewIsLiveAndReadOnly(SimulatedCluster cluster) {
+ORSet<String> set = cluster.node(0).state().set("s", Codec.STRING);
+Set<?> view = set.asSet();
+assertThat(outcome(() -> set.addAll(List.of("c", text(256))))).isEqualTo(ILLEGAL_ARGUMENT);
+set.addAll(List.of("b", "a", "b")).join();
+assertThat(view).isEqualTo(Set.of("a", "b"));
+assertThat(Arrays.<Object>asList("a", "c", 7, null, text(256))).filteredOn(view::contains).containsExactly("a");
+assertThatThrownBy(view::clear).isInstanceOf(UnsupportedOperationException.class);
+}
 
     @Test
     void theDocumentedReasonsAreRetryable() {
