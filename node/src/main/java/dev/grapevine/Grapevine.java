@@ -1,6 +1,5 @@
 package dev.grapevine;
 
-import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.coordinates.engine.CoordinateCommand;
 import dev.grapevine.core.Address;
@@ -18,9 +17,9 @@ import dev.grapevine.protocol.SortedList;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
-import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.RumorProtocol;
+import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
@@ -32,7 +31,6 @@ import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Wire;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,9 +56,9 @@ import org.jspecify.annotations.Nullable;
  * RPC ({@link #rpc}), sharding ({@link #ring}) and service discovery ({@link #services}).
  * <pre>{@code
  * try (Grapevine a = Grapevine.start("a"); Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
- *     b.onRumor(rumor -> System.out.println(rumor.asString()));
+ *     b.onRumor(Codec.STRING, rumor -> System.out.println(rumor.value()));
  *     b.awaitMembers(2, Duration.ofSeconds(5));
- *     a.gossip("Secret Code: 1234");
+ *     a.gossip(Codec.STRING, "Secret Code: 1234");
  * }
  * }</pre>
  *
@@ -252,7 +250,7 @@ public final class Grapevine implements AutoCloseable {
      * @throws ClusterTimeoutException on timeout or interrupt; the interrupt flag is preserved
      */
     public void awaitMembers(int count, Duration timeout) {
-if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
+        if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
         if (!waitFor(() -> router.live() >= count, timeout)) {
             throw new ClusterTimeoutException(
                     name + " timed out after " + timeout.toMillis() + " ms waiting for "
@@ -331,23 +329,22 @@ if (count < 0) throw new IllegalArgumentException("count must not be negative: "
                         result, "the initial sync of " + name + discovery.problemsInParentheses(), timeout));
     }
 
-    /** Spreads a UTF-8 string as a rumor; see {@link #gossip(byte[])}. */
-    public CompletableFuture<Void> gossip(String text) {
-        if (!Wire.isValidUnicode(text)) throw new IllegalArgumentException("text contains an unpaired surrogate");
-        return gossip(text.getBytes(StandardCharsets.UTF_8));
-    }
-
     /**
      * Spreads a rumor to all members by epidemic dissemination. It is retained for a day, so members that were
      * unreachable or join later also receive it. Every node, including this one, delivers it once; see {@link
      * #onRumor}.
      *
-     * @param payload up to 1 MiB
+     * @param value up to 1 MiB when encoded
      * @return completes once this node has accepted the rumor
      */
-    public CompletableFuture<Void> gossip(byte[] payload) {
+    public <T> CompletableFuture<Void> gossip(Codec<T> codec, T value) {
+        byte[] payload = rumorCodec(codec).encode(null, value);
         RumorProtocol.checkPayload(payload);
         return driver.command(new PublishRumor(payload.clone())).thenAccept(id -> {});
+    }
+
+    private <T> CheckedCodec<T> rumorCodec(Codec<T> codec) {
+        return new CheckedCodec<>(codec, "broadcast", "rumors", decodingFailures);
     }
 
     /** Returns the service registry. */
@@ -402,20 +399,26 @@ if (count < 0) throw new IllegalArgumentException("count must not be negative: "
         return listeners.add("all events", event -> !(event instanceof ListenerRegistry.InternalEvent), listener);
     }
 
-    /** Adds a listener for rumors, including this node's own. */
-    public Subscription onRumor(Consumer<? super Rumor> listener) {
-        return onRumor(listener, count -> {});
+    /**
+     * Adds a listener for all rumors, including this node's own. One that the codec cannot decode is skipped, and reported to
+     * {@link #onDecodingFailure}.
+     */
+    public <T> Subscription onRumor(Codec<T> codec, Consumer<? super Rumor<T>> listener) {
+        return onRumor(codec, listener, count -> {});
     }
 
-    /** Like {@link #onRumor(Consumer)}; {@code onLost} gets the number of rumors that its full queue dropped. */
-    public Subscription onRumor(Consumer<? super Rumor> listener, LongConsumer onLost) {
+    /** Like {@link #onRumor(Codec, Consumer)}; {@code onLost} gets the number of rumors that its full queue dropped. */
+    public <T> Subscription onRumor(Codec<T> codec, Consumer<? super Rumor<T>> listener, LongConsumer onLost) {
         Objects.requireNonNull(listener, "listener must not be null");
         Objects.requireNonNull(onLost, "onLost must not be null");
+        CheckedCodec<T> checked = rumorCodec(codec);
         return listeners.add(
                 dev.grapevine.rumor.Rumor.class,
                 rumor -> true,
-                rumor -> listener.accept(
-                        new Rumor(rumor.origin(), rumor.payload().clone(), driver.instant(rumor.atNanos()))),
+                rumor -> CheckedCodec.skippingFailure(
+                                () -> checked.decode(rumor.payload().clone(), null, rumor::origin))
+                        .map(value -> new Rumor<>(rumor.origin(), value, driver.instant(rumor.atNanos())))
+                        .ifPresent(listener),
                 onLost);
     }
 
@@ -501,10 +504,10 @@ if (count < 0) throw new IllegalArgumentException("count must not be negative: "
     public <T> Topic<T> topic(String name, Codec<T> codec, TopicOptions options) {
         Objects.requireNonNull(options, "options must not be null");
         CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", name, decodingFailures);
-if (!openTopics.isOpen(name)) {
-OpenTopics.checkName(name);
-RejectedException.throwIfClosed(driver, "open topic " + name);
-}
+        if (!openTopics.isOpen(name)) {
+            OpenTopics.checkName(name);
+            RejectedException.throwIfClosed(driver, "open topic " + name);
+        }
         return new Topic<>(listeners, topics, openTopics.open(name, options), options, checked);
     }
 
@@ -927,7 +930,7 @@ RejectedException.throwIfClosed(driver, "open topic " + name);
         /** Sets the number of random peers contacted in each rumor round, {@code 1..32}; the default is 1. */
         public Builder fanout(int fanout) {
             RumorSettings.checkFanout(fanout);
-config.fanout = fanout;
+            config.fanout = fanout;
             return this;
         }
 

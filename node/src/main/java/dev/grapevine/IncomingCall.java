@@ -7,6 +7,7 @@ import dev.grapevine.rpc.RpcProtocol;
 import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -38,11 +39,23 @@ final class IncomingCall {
     }
 
     /** See {@link Request#respond}. */
-    void respond(byte[] bytes) {
+    CompletableFuture<Void> respond(byte[] bytes) {
         RpcProtocol.checkPayload("response", bytes);
-        if (!responded.compareAndSet(false, true))
-            throw new RejectedException(RejectionReason.CONFLICT, "already responded to the request from " + sender());
-        send(RpcStatus.OK, bytes.clone());
+        if (!responded.compareAndSet(false, true)) return reject(RejectionReason.CONFLICT, "already responded");
+        boolean isLate = driver.machineNanos() >= received.deadlineNanos();
+        if (!driver.post(new RpcCommand.Respond(received, RpcStatus.OK, bytes.clone())))
+            return driver.closed().isDone()
+                    ? reject(RejectionReason.CLOSED, "the node is closed")
+                    : reject(RejectionReason.OVERLOADED, "command queue is full");
+        if (isLate) return reject(RejectionReason.EXPIRED, "its deadline has passed");
+        CompletableFuture<Void> accepted = driver.promise();
+        accepted.complete(null);
+        return accepted;
+    }
+
+    private CompletableFuture<Void> reject(RejectionReason reason, String why) {
+        return driver.failed(
+                new RejectedException(reason, "cannot respond to the request from " + sender() + ": " + why));
     }
 
     boolean hasResponded() {

@@ -179,7 +179,7 @@ public final class MultiValueMap<V> {
     /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
     public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-Replica.checkKey(Objects.requireNonNull(prefix, "prefix must not be null"));
+        Replica.checkKey(Objects.requireNonNull(prefix, "prefix must not be null"));
         return listen(key -> key.startsWith(prefix), listener);
     }
 

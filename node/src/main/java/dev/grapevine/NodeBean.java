@@ -1,7 +1,7 @@
 package dev.grapevine;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.membership.Member;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Locale;

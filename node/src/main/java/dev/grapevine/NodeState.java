@@ -58,7 +58,9 @@ public final class NodeState<V> {
      */
     public Optional<V> get(String owner, String key) {
         String stored = stored(key);
-        return replica.reader(Grapevine.checkMemberName(owner), "").apply(stored).map(bytes -> decode(owner, stored, bytes));
+        return replica.reader(Grapevine.checkMemberName(owner), "")
+                .apply(stored)
+                .map(bytes -> decode(owner, stored, bytes));
     }
 
     private V decode(String owner, String stored, byte[] bytes) {
@@ -77,7 +79,7 @@ public final class NodeState<V> {
     /** Like {@link #keys(String)}, for the keys with this prefix. */
     public Set<String> keys(String owner, String prefix) {
         Grapevine.checkMemberName(owner);
-String start = stored(prefix);
+        String start = stored(prefix);
         Set<String> keys = new TreeSet<>();
         Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
             if (entry.hasValue() && key.name().startsWith(start))

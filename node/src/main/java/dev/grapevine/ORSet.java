@@ -1,17 +1,17 @@
 package dev.grapevine;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.List;
-import java.util.Collections;
-import java.util.Collection;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -68,19 +68,19 @@ public final class ORSet<E> {
     }
 
     /** Returns a live, read-only view. A lookup encodes one element; {@code size} and iteration copy the {@link #elements}. */
-public Set<E> asSet() {
-return Collections.unmodifiableSet(new MapView.LiveSet<E>(() -> List.copyOf(elements())) {
-@Override
-@SuppressWarnings("unchecked") // the codec rejects another type
-public boolean contains(@Nullable Object element) {
-try {
-return element != null && ORSet.this.contains((E) element);
-} catch (IllegalArgumentException e) { // it cannot be an element
-return false;
-}
-}
-});
-}
+    public Set<E> asSet() {
+        return Collections.unmodifiableSet(new MapView.LiveSet<E>(() -> List.copyOf(elements())) {
+            @Override
+            @SuppressWarnings("unchecked") // the codec rejects another type
+            public boolean contains(@Nullable Object element) {
+                try {
+                    return element != null && ORSet.this.contains((E) element);
+                } catch (IllegalArgumentException e) { // it cannot be an element
+                    return false;
+                }
+            }
+        });
+    }
 
     /**
      * Adds an element.
@@ -89,7 +89,7 @@ return false;
      */
     public CompletableFuture<WriteResult> add(E element) {
         return write(keyForStorage(element), NO_VALUE);
-}
+    }
 
     /**
      * Adds several elements. This is no transaction: members may see some of them before the others. If one is invalid,
@@ -97,14 +97,14 @@ return false;
      *
      * @return the last write, whose replication implies that of the others; fails if any of them does
      */
-public CompletableFuture<WriteResult> addAll(Collection<? extends E> elements) {
-Map<String, byte[]> entries = new LinkedHashMap<>();
-for (E element : elements) entries.put(keyForStorage(element), NO_VALUE);
-return replica.writeAll(entries, key -> StateKey.shared(namespace, key), false);
-}
+    public CompletableFuture<WriteResult> addAll(Collection<? extends E> elements) {
+        Map<String, byte[]> entries = new LinkedHashMap<>();
+        for (E element : elements) entries.put(keyForStorage(element), NO_VALUE);
+        return replica.writeAll(entries, key -> StateKey.shared(namespace, key), false);
+    }
 
-private String keyForStorage(E element) {
-return isOwnKey(element) ? (String) element : keyOf(codec.encodeForStorage(null, element));
+    private String keyForStorage(E element) {
+        return isOwnKey(element) ? (String) element : keyOf(codec.encodeForStorage(null, element));
     }
 
     /** Removes an element. */

@@ -31,9 +31,9 @@ final class OpenTopics {
     private final Map<String, Opened> topics = new ConcurrentHashMap<>(); // changed under the lock of this
     private final ReferenceQueue<PublisherId> unused = new ReferenceQueue<>();
 
-static void checkName(String name) {
-Wire.checkName("topic name", name, PublisherId.MAX_TOPIC_BYTES);
-}
+    static void checkName(String name) {
+        Wire.checkName("topic name", name, PublisherId.MAX_TOPIC_BYTES);
+    }
 
     /** Returns the name and the options in the form that the machine takes. */
     static PublisherId idOf(String name, TopicOptions options) {
@@ -69,9 +69,9 @@ Wire.checkName("topic name", name, PublisherId.MAX_TOPIC_BYTES);
         return id;
     }
 
-boolean isOpen(String name) {
-return topics.containsKey(name);
-}
+    boolean isOpen(String name) {
+        return topics.containsKey(name);
+    }
 
     int size() {
         return topics.size();

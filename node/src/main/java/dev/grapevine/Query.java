@@ -118,7 +118,7 @@ public final class Query<Q, R> {
     public Subscription onRequest(Consumer<? super Request<Q, R>> listener, LongConsumer onLost) {
         Objects.requireNonNull(listener, "listener must not be null");
         Objects.requireNonNull(onLost, "onLost must not be null");
-RejectedException.throwIfClosed(driver, "register handler " + name);
+        RejectedException.throwIfClosed(driver, "register handler " + name);
         return listeners.add(
                 QueryReceived.class,
                 received -> received.name().equals(name),

@@ -1,7 +1,7 @@
 package dev.grapevine;
 
-import dev.grapevine.runtime.Driver;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.runtime.Driver;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +32,9 @@ public final class RejectedException extends GrapevineException {
         return reason.isRetryable();
     }
 
-/** Rejects an action, such as {@code open ring jobs}, if the node has stopped. */
-static void throwIfClosed(Driver driver, String action) {
-if (driver.closed().isDone()) throw new RejectedException(RejectionReason.CLOSED, "cannot " + action + ": the node is closed");
-}
+    /** Rejects an action, such as {@code open ring jobs}, if the node has stopped. */
+    static void throwIfClosed(Driver driver, String action) {
+        if (driver.closed().isDone())
+            throw new RejectedException(RejectionReason.CLOSED, "cannot " + action + ": the node is closed");
+    }
 }

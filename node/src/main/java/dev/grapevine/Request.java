@@ -1,7 +1,7 @@
 package dev.grapevine;
 
-import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * An incoming RPC request, passed to the handler registered with {@link RpcMethod#onRequest}.
@@ -40,10 +40,11 @@ public final class Request<Q, R> {
      * Sends the response at once. The handler may go on working.
      *
      * @param response up to 16 MiB when encoded
+     * @return completes once this node has accepted the response. Fails with {@link RejectedException} past the deadline, if
+     *     one was sent, or if the handler has returned
      * @throws IllegalArgumentException if it is larger, or the codec cannot encode it
-     * @throws RejectedException if a response was already sent, or the handler has returned
      */
-    public void respond(R response) {
-        call.respond(responses.encode(call.key(), Objects.requireNonNull(response, "response must not be null")));
+    public CompletableFuture<Void> respond(R response) {
+        return call.respond(responses.encode(call.key(), response));
     }
 }

@@ -1,7 +1,5 @@
 package dev.grapevine;
 
-import dev.grapevine.rpc.RpcMessage;
-import dev.grapevine.wire.Wire;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.ring.Assignment;
 import dev.grapevine.ring.Deadline;
@@ -10,7 +8,9 @@ import dev.grapevine.ring.RingCommand;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.ring.RingMembers;
 import dev.grapevine.ring.Slots;
+import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.wire.Wire;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -62,19 +62,19 @@ public final class Ring {
                 new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", ""), Deadline.PAST);
     }
 
-/** Limits the name to that of a method, which {@link RpcMethod#requestOwner} needs. */
-static void checkName(String name) {
-Wire.checkName("ring name", name, RpcMessage.MAX_HANDLER_BYTES);
-}
+    /** Limits the name to that of a method, which {@link RpcMethod#requestOwner} needs. */
+    static void checkName(String name) {
+        Wire.checkName("ring name", name, RpcMessage.MAX_HANDLER_BYTES);
+    }
 
-static void checkKey(String key) {
-Wire.checkName("key", key, RpcMessage.MAX_KEY_BYTES);
-}
+    static void checkKey(String key) {
+        Wire.checkName("key", key, RpcMessage.MAX_KEY_BYTES);
+    }
 
-static int slotOf(String key, long ringId) {
-checkKey(key);
-return Slots.of(key, ringId);
-}
+    static int slotOf(String key, long ringId) {
+        checkKey(key);
+        return Slots.of(key, ringId);
+    }
 
     void open() {
         if (!driver.post(new RingCommand.Open(name, options.settings()))

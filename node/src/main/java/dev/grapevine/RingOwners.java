@@ -3,7 +3,6 @@ package dev.grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.ring.RingMembers;
-import dev.grapevine.ring.Slots;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,7 +25,7 @@ public final class RingOwners {
     /** Returns the owners among the live members that take part in the ring with this name. */
     public static RingOwners of(String ring, List<Member> members) {
         Ring.checkName(ring);
-long ringId = RingMembers.idOf(ring);
+        long ringId = RingMembers.idOf(ring);
         return new RingOwners(ringId, RingMembers.of(ringId, members).owners(OwnerTable.EMPTY));
     }
 
@@ -36,7 +35,7 @@ long ringId = RingMembers.idOf(ring);
      */
     public static RingOwners includingFailed(String ring, List<Member> members) {
         Ring.checkName(ring);
-long ringId = RingMembers.idOf(ring);
+        long ringId = RingMembers.idOf(ring);
         return new RingOwners(ringId, RingMembers.ownersIncludingFailed(ringId, members));
     }
 

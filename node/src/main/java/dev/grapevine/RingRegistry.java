@@ -75,7 +75,7 @@ final class RingRegistry {
     private synchronized Ring add(String name, RingOptions options) {
         Ring existing = rings.get(name);
         if (existing != null) return existing;
-RejectedException.throwIfClosed(driver, "open ring " + name);
+        RejectedException.throwIfClosed(driver, "open ring " + name);
         if (rings.size() == OpenRing.MAX_PER_MEMBER)
             throw new RejectedException(
                     RejectionReason.LIMIT_EXCEEDED,

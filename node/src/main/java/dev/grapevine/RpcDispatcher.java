@@ -85,7 +85,7 @@ final class RpcDispatcher {
     }
 
     Subscription register(String name, Consumer<IncomingCall> handler) {
-RejectedException.throwIfClosed(driver, "register handler " + name);
+        RejectedException.throwIfClosed(driver, "register handler " + name);
         if (handlers.putIfAbsent(name, handler) != null)
             throw new RejectedException(RejectionReason.CONFLICT, "a handler named " + name + " is already registered");
         try {

@@ -1,8 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.rpc.RpcProtocol;
-import dev.grapevine.wire.Wire;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

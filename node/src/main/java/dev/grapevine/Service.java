@@ -5,6 +5,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /**
@@ -16,27 +19,27 @@ import java.util.TreeMap;
  * @param id unique on its node; defaults to the name
  * @param name the name that clients look up
  * @param address where it listens; empty for the node's address
- * @param port {@code 0..65535}; 0 for none
+ * @param port {@code 1..65535}, if it has one
  * @param tags free-form labels
  * @param metadata free-form key-value attributes
  * @param weight relative load balancing weight, {@code 1..65535}
  * @param warningWeight the weight while its health is {@code WARNING}, {@code 0..65535}
  * @param taggedAddresses where else it is reached, by a free-form label such as {@code wan}
  * @param checks its health checks; a service without checks is healthy
- * @param expiry how long it stays listed after its node fails; zero for until the node is reaped
+ * @param expiry how long it stays listed after its node fails, positive; empty for until the node is reaped
  */
 public record Service(
         String id,
         String name,
-        String address,
-        int port,
+        Optional<String> address,
+        OptionalInt port,
         List<String> tags,
         Map<String, String> metadata,
         int weight,
         int warningWeight,
         Map<String, Endpoint> taggedAddresses,
         List<Check> checks,
-        Duration expiry) {
+        Optional<Duration> expiry) {
     /** The status of a check. A service has the worst status of its checks. */
     public enum Health {
         /** Clients may use the service. */
@@ -78,24 +81,37 @@ public record Service(
      * A further address of a service.
      *
      * @param address an IP address or a host name
-     * @param port {@code 0..65535}; 0 for none
+     * @param port {@code 1..65535}, if it has one
      */
-    public record Endpoint(String address, int port) {
+    public record Endpoint(String address, OptionalInt port) {
         /** @throws IllegalArgumentException if the port is outside its range */
         public Endpoint {
-            if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("port must be in 0..65535: " + port);
+            Objects.requireNonNull(address, "address must not be null");
+            port = checkPort("port", port);
+        }
+
+        /** Creates an endpoint with this port, or without one for 0. */
+        public Endpoint(String address, int port) {
+            this(address, OptionalInt.of(port));
         }
     }
 
-    /** @throws IllegalArgumentException if a value is outside its range */
+    /**
+     * Takes an empty address, port 0 and an expiry of zero as absent, as Consul does.
+     *
+     * @throws IllegalArgumentException if a value is outside its range
+     */
     public Service {
         if (id.isEmpty() || name.isEmpty()) throw new IllegalArgumentException("service name and id must not be empty");
-        if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("service port must be in 0..65535: " + port);
+        address = address.filter(host -> !host.isEmpty());
+        port = checkPort("service port", port);
         if (weight < 1 || weight > 0xFFFF)
             throw new IllegalArgumentException("service weight must be in 1..65535: " + weight);
         if (warningWeight < 0 || warningWeight > 0xFFFF)
             throw new IllegalArgumentException("service warning weight must be in 0..65535: " + warningWeight);
-        if (expiry.isNegative()) throw new IllegalArgumentException("service expiry must not be negative: " + expiry);
+        if (expiry.isPresent() && expiry.get().isNegative())
+            throw new IllegalArgumentException("service expiry must not be negative: " + expiry.get());
+        expiry = expiry.filter(Duration::isPositive);
         tags = List.copyOf(tags);
         metadata = Map.copyOf(metadata);
         taggedAddresses = Map.copyOf(taggedAddresses);
@@ -104,7 +120,18 @@ public record Service(
 
     /** Returns a service without a port, tags, metadata or checks. */
     public static Service named(String name) {
-        return new Service(name, name, "", 0, List.of(), Map.of(), 1, 1, Map.of(), List.of(), Duration.ZERO);
+        return new Service(
+                name,
+                name,
+                Optional.empty(),
+                OptionalInt.empty(),
+                List.of(),
+                Map.of(),
+                1,
+                1,
+                Map.of(),
+                List.of(),
+                Optional.empty());
     }
 
     /** Returns a copy with this id, to register several instances of a service on one node. */
@@ -113,16 +140,36 @@ public record Service(
                 id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
     }
 
-    /** Returns a copy with an address other than the node's. */
+    /** Returns a copy with an address other than the node's; an empty string removes it. */
     public Service address(String address) {
         return new Service(
-                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
+                id,
+                name,
+                Optional.of(address),
+                port,
+                tags,
+                metadata,
+                weight,
+                warningWeight,
+                taggedAddresses,
+                checks,
+                expiry);
     }
 
-    /** Returns a copy with this port. */
+    /** Returns a copy with this port; 0 removes it. */
     public Service port(int port) {
         return new Service(
-                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
+                id,
+                name,
+                address,
+                OptionalInt.of(port),
+                tags,
+                metadata,
+                weight,
+                warningWeight,
+                taggedAddresses,
+                checks,
+                expiry);
     }
 
     /** Returns a copy with these tags. */
@@ -168,11 +215,21 @@ public record Service(
     /**
      * Returns a copy that stays listed only this long after its node fails, and reappears if the node returns. A member
      * that joins later lists the service until a peer has told it when the node failed. A member without live peers
-     * never expires it.
+     * never expires it. Zero removes the expiry.
      */
     public Service expiry(Duration expiry) {
         return new Service(
-                id, name, address, port, tags, metadata, weight, warningWeight, taggedAddresses, checks, expiry);
+                id,
+                name,
+                address,
+                port,
+                tags,
+                metadata,
+                weight,
+                warningWeight,
+                taggedAddresses,
+                checks,
+                Optional.of(expiry));
     }
 
     /** Returns a copy with this check, replacing any check with the same id. */
@@ -188,6 +245,12 @@ public record Service(
     /** Returns the worst status of all checks. */
     public Health health() {
         return Health.of(checks);
+    }
+
+    private static OptionalInt checkPort(String what, OptionalInt port) {
+        int number = port.orElse(0);
+        if (number < 0 || number > 0xFFFF) throw new IllegalArgumentException(what + " must be in 0..65535: " + number);
+        return number == 0 ? OptionalInt.empty() : port;
     }
 
     /** Returns the metadata sorted by key. */

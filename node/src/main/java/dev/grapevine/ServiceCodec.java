@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -31,15 +32,20 @@ final class ServiceCodec {
 
     static String format(Service service) {
         StringBuilder text = new StringBuilder(encode(service.name())).append('?');
-        if (!service.address().isEmpty()) add(text, "address", service.address());
-        if (service.port() != 0) add(text, "port", String.valueOf(service.port()));
+        service.address().ifPresent(address -> add(text, "address", address));
+        service.port().ifPresent(port -> add(text, "port", String.valueOf(port)));
         if (service.weight() != 1) add(text, "weight", String.valueOf(service.weight()));
-        if (!service.expiry().isZero()) add(text, "expiry", service.expiry().toString());
+        service.expiry().ifPresent(expiry -> add(text, "expiry", expiry.toString()));
         for (String tag : service.tags()) add(text, "tag", tag);
         service.sortedMetadata().forEach((name, value) -> add(text, "meta", name, value));
         if (service.warningWeight() != 1) add(text, "warning-weight", String.valueOf(service.warningWeight()));
         new TreeMap<>(service.taggedAddresses())
-                .forEach((tag, at) -> add(text, "tagged", tag, at.address(), String.valueOf(at.port())));
+                .forEach((tag, at) -> add(
+                        text,
+                        "tagged",
+                        tag,
+                        at.address(),
+                        String.valueOf(at.port().orElse(0))));
         for (Check check : service.checks())
             add(
                     text,
@@ -112,15 +118,15 @@ final class ServiceCodec {
             return new Service(
                     id,
                     decode(text.substring(0, end)),
-                    address,
-                    port,
+                    Optional.of(address),
+                    OptionalInt.of(port),
                     tags,
                     metadata,
                     weight,
                     warningWeight,
                     tagged,
                     List.copyOf(checks.values()),
-                    expiry);
+                    Optional.of(expiry));
         } catch (IllegalArgumentException | IndexOutOfBoundsException | DateTimeException e) {
             return null;
         }

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -56,7 +57,12 @@ final class ServiceReaper {
 
     /** Registers the RPC handler that reports the age of a member's failure. */
     void registerHandler() {
-        failureAge.onRequest(request -> request.respond(failedMillis(request.value())));
+        try {
+            failureAge.onRequest(request -> request.respond(failedMillis(request.value())));
+        } catch (RejectedException e) {
+            // The registry of a closed node can still be read.
+            if (e.reason() != RejectionReason.CLOSED) throw e;
+        }
     }
 
     private synchronized String failedMillis(String member) {

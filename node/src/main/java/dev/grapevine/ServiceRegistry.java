@@ -8,7 +8,6 @@ import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.Entry;
 import dev.grapevine.state.StateEvent.Changed;
-import dev.grapevine.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -48,7 +47,7 @@ public final class ServiceRegistry {
 
         /** Returns the address for clients: the service's own if it has one, otherwise the node's. */
         public String address() {
-            return service.address().isEmpty() ? node.address().host() : service.address();
+            return service.address().orElseGet(() -> node.address().host());
         }
     }
 
@@ -329,9 +328,9 @@ public final class ServiceRegistry {
         Service service = ServiceCodec.parse(ref.id(), textOf(ref.owner(), ref.id()));
         boolean isListed = service != null
                 && service.name().equals(ref.name())
-                && (service.expiry().isZero()
+                && (service.expiry().isEmpty()
                         || !reaper.isExpired(
-                                service.expiry(),
+                                service.expiry().get(),
                                 ref.owner(),
                                 node.member(ref.owner()).orElse(null)));
         return isListed ? index.add(ref) : index.remove(ref);

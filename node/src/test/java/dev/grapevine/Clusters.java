@@ -33,7 +33,7 @@ final class Clusters {
 
     static BlockingQueue<String> rumors(Grapevine node) {
         BlockingQueue<String> received = new LinkedBlockingQueue<>();
-        node.onRumor(rumor -> received.add(rumor.asString()));
+        node.onRumor(Codec.STRING, rumor -> received.add(rumor.value()));
         return received;
     }
 

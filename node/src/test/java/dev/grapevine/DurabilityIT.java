@@ -29,7 +29,7 @@ class DurabilityIT {
                 local("a").dataDirectory(directory).fsyncInterval(Duration.ZERO).start()) {
             first.state().nodeState(Codec.STRING).put("role", "old").get(10, TimeUnit.SECONDS);
             first.state().nodeState(Codec.STRING).put("role", "primary").get(10, TimeUnit.SECONDS);
-            first.gossip("not persisted").get(10, TimeUnit.SECONDS);
+            first.gossip(Codec.STRING, "not persisted").get(10, TimeUnit.SECONDS);
             generation = first.members().get(0).generation();
         }
         try (Grapevine b = local("b").start()) {

@@ -32,7 +32,7 @@ class EncryptionIT {
                 Grapevine b = local("b").encryptionKey(key(1)).seeds(seed(a)).start()) {
             BlockingQueue<String> received = rumors(a);
             b.awaitMembers(2, TIMEOUT);
-            b.gossip("y".repeat(5_000));
+            b.gossip(Codec.STRING, "y".repeat(5_000));
             assertThat(next(received)).hasSize(5_000);
             assertThat(badPackets(a)).isZero();
         }
@@ -64,7 +64,7 @@ class EncryptionIT {
             for (Grapevine node : all) {
                 node.keyring().use(key(2)).get();
                 BlockingQueue<String> received = rumors(all.get((all.indexOf(node) + 1) % 3));
-                node.gossip("from " + node.name());
+                node.gossip(Codec.STRING, "from " + node.name());
                 // Earlier rumors may still be in flight.
                 String expected = "from " + node.name();
                 while (!next(received).equals(expected)) continue;
@@ -80,7 +80,7 @@ class EncryptionIT {
                                     .get();
             for (Grapevine node : all) node.keyring().remove(key(1)).get();
             BlockingQueue<String> received = rumors(c);
-            a.gossip("all new");
+            a.gossip(Codec.STRING, "all new");
             while (!next(received).equals("all new")) continue;
             for (Grapevine node : all) {
                 assertThat(badPackets(node)).isZero();

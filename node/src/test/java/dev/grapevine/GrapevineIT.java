@@ -42,7 +42,7 @@ class GrapevineIT {
                 Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
             BlockingQueue<String> received = rumors(b);
             b.awaitMembers(2, TIMEOUT);
-            a.gossip("Secret Code: 1234");
+            a.gossip(Codec.STRING, "Secret Code: 1234");
             assertThat(next(received)).isEqualTo("Secret Code: 1234");
         }
     }
@@ -60,7 +60,7 @@ class GrapevineIT {
             List<BlockingQueue<String>> received =
                     nodes.stream().map(Clusters::rumors).toList();
             String large = "x".repeat(100_000);
-            nodes.get(7).gossip(large);
+            nodes.get(7).gossip(Codec.STRING, large);
             for (BlockingQueue<String> queue : received) assertThat(next(queue)).isEqualTo(large);
             assertThat(nodes.get(3).members())
                     .extracting(Member::name)
@@ -173,7 +173,9 @@ class GrapevineIT {
     @Test
     void anOversizedRumorIsRejected() {
         try (Grapevine a = local("a").start()) {
-            assertThatThrownBy(() -> a.gossip(new byte[(1 << 20) + 1]).get()).hasMessageContaining("1048576");
+            assertThatThrownBy(
+                            () -> a.gossip(Codec.BYTES, new byte[(1 << 20) + 1]).get())
+                    .hasMessageContaining("1048576");
         }
     }
 
@@ -241,11 +243,11 @@ class GrapevineIT {
     void aListenerMayWaitForItsNode() throws Exception {
         try (Grapevine a = local("a").start()) {
             CountDownLatch saw = new CountDownLatch(1);
-            a.onRumor(rumor -> {
+            a.onRumor(Codec.BYTES, rumor -> {
                 a.setTags(Map.of("heard", "yes")).join();
                 if (member(a, "a").tags().asMap().containsKey("heard")) saw.countDown();
             });
-            a.gossip("x");
+            a.gossip(Codec.STRING, "x");
             assertThat(saw.await(10, TimeUnit.SECONDS)).isTrue();
         }
     }
@@ -275,7 +277,7 @@ class GrapevineIT {
         assertThat(a.isClosed()).isTrue();
         assertThat(a.members()).extracting(Member::name).containsExactly("a");
         assertThat(a.why("a")).isNotEmpty();
-        assertThatThrownBy(() -> a.gossip("x").get()).hasCauseInstanceOf(RejectedException.class);
+        assertThatThrownBy(() -> a.gossip(Codec.STRING, "x").get()).hasCauseInstanceOf(RejectedException.class);
     }
 
     private static Member member(Grapevine node, String name) {

@@ -56,12 +56,12 @@ class ListenerIT {
         try (Grapevine a = local("a").start()) {
             AssertionError same = new AssertionError("a bug in two listeners");
             for (int i = 0; i < 2; i++)
-                a.onRumor(rumor -> {
+                a.onRumor(Codec.BYTES, rumor -> {
                     throw same; // as the JVM does with preallocated exceptions
                 });
             BlockingQueue<String> received = rumors(a);
-            a.gossip("one").join();
-            a.gossip("two").join();
+            a.gossip(Codec.STRING, "one").join();
+            a.gossip(Codec.STRING, "two").join();
             assertThat(next(received)).isEqualTo("one");
             assertThat(next(received)).isEqualTo("two");
         }
@@ -75,12 +75,14 @@ class ListenerIT {
             b.awaitMembers(2, TIMEOUT);
             a.query("who", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("here"));
             BlockingQueue<Integer> responseCounts = new LinkedBlockingQueue<>();
-            b.onRumor(rumor -> responseCounts.add(b.query("who", Codec.STRING, Codec.STRING)
-                    .send("")
-                    .join()
-                    .responses()
-                    .size()));
-            b.gossip("go");
+            b.onRumor(
+                    Codec.BYTES,
+                    rumor -> responseCounts.add(b.query("who", Codec.STRING, Codec.STRING)
+                            .send("")
+                            .join()
+                            .responses()
+                            .size()));
+            b.gossip(Codec.STRING, "go");
             assertThat(responseCounts.poll(20, TimeUnit.SECONDS)).isEqualTo(1);
         }
     }
@@ -104,8 +106,8 @@ class ListenerIT {
     void aDirectExecutorDoesNotBlockTheEventLoop() throws Exception {
         BlockingQueue<Integer> known = new LinkedBlockingQueue<>();
         try (Grapevine a = local("a").executor(Runnable::run).start()) {
-            a.onRumor(rumor -> known.add(a.members().size()));
-            a.gossip("x");
+            a.onRumor(Codec.BYTES, rumor -> known.add(a.members().size()));
+            a.gossip(Codec.STRING, "x");
             assertThat(known.poll(10, TimeUnit.SECONDS)).isEqualTo(1);
         }
     }

@@ -1,5 +1,7 @@
 package dev.grapevine.internal;
 
+import dev.grapevine.core.RingMembership;
+
 /**
  * A ring that a member takes part in. It is part of the member's record, so whoever knows a member knows its rings, at
  * no cost beyond the membership protocol's.
@@ -8,7 +10,7 @@ package dev.grapevine.internal;
  * @param expected the ring's normal size if it has a quorum, otherwise 0
  * @param weight the member's relative share of the keys, {@code 0..MAX_WEIGHT}
  */
-public record OpenRing(long id, int expected, int weight) {
+public record OpenRing(long id, int expected, int weight) implements RingMembership {
     /** Maximum number of rings per member, so that its record fits a UDP packet. */
     public static final int MAX_PER_MEMBER = 64;
 

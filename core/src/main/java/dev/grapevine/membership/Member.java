@@ -1,7 +1,7 @@
 package dev.grapevine.membership;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.internal.OpenRing;
+import dev.grapevine.core.RingMembership;
 import dev.grapevine.wire.Wire;
 import java.util.List;
 import java.util.Objects;
@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * @param alternateAddress a dual-stack member's address in the other family, for peers that lack the family of {@code
  *     address}; null if it has none
  */
-@SuppressWarnings("exports") // the rings are for this project's own modules
 public record Member(
         String name,
         long generation,
@@ -32,7 +31,7 @@ public record Member(
         Tags tags,
         int minProtocol,
         int maxProtocol,
-        List<OpenRing> rings,
+        List<RingMembership> rings,
         @Nullable Address alternateAddress) {
     /** Maximum size in bytes of a name in UTF-8. */
     public static final int MAX_NAME_BYTES = 128;
@@ -89,14 +88,14 @@ public record Member(
      * @hidden
      */
     @Override
-    public List<OpenRing> rings() {
+    public List<RingMembership> rings() {
         return rings;
     }
 
     /** Returns whether a member can have this name. A node's methods throw for any other. */
-public static boolean isValidName(String name) {
-return !name.isEmpty() && Wire.utf8Size(name) <= MAX_NAME_BYTES && Wire.isValidUnicode(name);
-}
+    public static boolean isValidName(String name) {
+        return !name.isEmpty() && Wire.utf8Size(name) <= MAX_NAME_BYTES && Wire.isValidUnicode(name);
+    }
 
     // Compares the most selective fields first, because a mass join compares millions of members.
     @Override
@@ -187,7 +186,7 @@ return !name.isEmpty() && Wire.utf8Size(name) <= MAX_NAME_BYTES && Wire.isValidU
      *
      * @hidden
      */
-    public Member withRings(List<OpenRing> rings) {
+    public Member withRings(List<? extends RingMembership> rings) {
         return new Member(
                 name,
                 generation,
@@ -197,7 +196,7 @@ return !name.isEmpty() && Wire.utf8Size(name) <= MAX_NAME_BYTES && Wire.isValidU
                 tags,
                 minProtocol,
                 maxProtocol,
-                rings,
+                List.copyOf(rings),
                 alternateAddress);
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.RingMembership;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
@@ -124,7 +125,8 @@ public final class RingMembers {
     }
 
     static @Nullable OpenRing find(Member member, long ringId) {
-        for (OpenRing ring : member.rings()) if (ring.id() == ringId) return ring;
+        for (RingMembership entry : member.rings())
+            if (entry instanceof OpenRing ring && ring.id() == ringId) return ring;
         return null;
     }
 

@@ -16,8 +16,8 @@ public record RumorSettings(long intervalNanos, int fanout, GossipMode mode, boo
         checkFanout(fanout);
     }
 
-/** Throws {@link IllegalArgumentException} if the fanout is out of range. */
-public static void checkFanout(int fanout) {
-if (fanout < 1 || fanout > 32) throw new IllegalArgumentException("fanout must be in 1..32: " + fanout);
-}
+    /** Throws {@link IllegalArgumentException} if the fanout is out of range. */
+    public static void checkFanout(int fanout) {
+        if (fanout < 1 || fanout > 32) throw new IllegalArgumentException("fanout must be in 1..32: " + fanout);
+    }
 }

@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.RingMembership;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.ProbeResult;
@@ -197,7 +198,7 @@ final class MessageCodec {
         int min = f.u8(member.minProtocol(), 1, 255);
         int max = f.u8(member.maxProtocol(), min, 255);
         Tags tags = member.tags().visitFields(f);
-        List<OpenRing> rings = (flags & HAS_RINGS) == 0
+        List<RingMembership> rings = (flags & HAS_RINGS) == 0
                 ? List.of()
                 : f.list(member.rings(), OpenRing.MAX_PER_MEMBER, 8, RING, MessageCodec::ring);
         if ((flags & HAS_ALTERNATE) != 0) alternate = f.reachable(alternate == null ? ADDRESS : alternate);
@@ -208,7 +209,8 @@ final class MessageCodec {
                 new Member(name, generation, incarnation, status, address, tags, min, max, rings, alternate));
     }
 
-    private static OpenRing ring(OpenRing ring, Fields f) {
+    private static OpenRing ring(RingMembership entry, Fields f) {
+        OpenRing ring = (OpenRing) entry;
         return new OpenRing(
                 f.u48(ring.id()),
                 f.varint(ring.expected(), 0, OpenRing.MAX_EXPECTED),

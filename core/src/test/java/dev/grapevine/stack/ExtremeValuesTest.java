@@ -6,7 +6,9 @@ import dev.grapevine.aggregate.AggregateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.RingMembership;
 import dev.grapevine.core.TestRuns;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryMessage;
 import dev.grapevine.query.QueryReceived;
@@ -251,7 +253,7 @@ class ExtremeValuesTest {
         if (type instanceof ParameterizedType list)
             return List.of(List.of(
                     sampleValues(list.getActualTypeArguments()[0], name, parts).getFirst()));
-        Class<?> rawType = (Class<?>) type;
+        Class<?> rawType = type == RingMembership.class ? OpenRing.class : (Class<?>) type;
         if (rawType.isSealed()) {
             List<Object> all = new ArrayList<>();
             for (Class<?> subtype : rawType.getPermittedSubclasses())

@@ -1,7 +1,7 @@
 package dev.grapevine.recorder;
 
-import java.util.Objects;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /**
  * Where and how much to record.
@@ -17,7 +17,7 @@ public record RecorderSettings(Path directory, long maxBytes) {
     private static final long DEFAULT_MAX_BYTES = 64 << 20;
 
     public RecorderSettings {
-Objects.requireNonNull(directory, "recording directory must not be null");
+        Objects.requireNonNull(directory, "recording directory must not be null");
         if (maxBytes < MIN_BYTES)
             throw new IllegalArgumentException("recording maxBytes must be at least " + MIN_BYTES + ": " + maxBytes);
     }

@@ -100,7 +100,7 @@ final class PacketRecorder implements Observer {
 
     private static void useEverything(SimulatedCluster cluster) {
         for (Grapevine node : cluster.up()) {
-            node.gossip("rumor");
+            node.gossip(Codec.STRING, "rumor");
             topic(node).publish("message").thenAccept(Topic.Publication::deliveredToAll);
             node.state()
                     .lwwMap("map", Codec.STRING)

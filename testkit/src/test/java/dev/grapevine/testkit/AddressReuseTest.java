@@ -38,7 +38,7 @@ class AddressReuseTest {
                 node.onMember(change -> see(node, "member", change.member().name()));
                 node.state().lwwMap("map", Codec.STRING).onChange(change -> see(node, "key", change.key()));
                 node.topic("topic", Codec.STRING).onMessage(message -> see(node, "message", message.value()));
-                node.onRumor(rumor -> see(node, "rumor", rumor.asString()));
+                node.onRumor(Codec.STRING, rumor -> see(node, "rumor", rumor.value()));
                 node.query("who", Codec.STRING, Codec.STRING).onRequest(query -> see(node, "query", query.sender()));
                 return node;
             });
@@ -55,7 +55,7 @@ class AddressReuseTest {
                         .lwwMap("map", Codec.BYTES)
                         .put(node.name(), new byte[cluster.random().nextBoolean() ? 10 : 5_000]);
                 node.topic("topic", Codec.STRING).publish(node.name());
-                node.gossip(node.name());
+                node.gossip(Codec.STRING, node.name());
                 node.query("who", Codec.STRING, Codec.STRING).send("");
             }
         }

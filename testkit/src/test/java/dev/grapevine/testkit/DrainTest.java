@@ -33,7 +33,7 @@ class DrainTest {
             Grapevine other = cluster.node(4);
             int[] heard = new int[1];
             other.topic("t", Codec.BYTES).onMessage(message -> heard[0]++);
-            other.onRumor(rumor -> heard[0]++);
+            other.onRumor(Codec.BYTES, rumor -> heard[0]++);
             List<CompletableFuture<?>> writes = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 byte[] value = new byte[sizeBytes];
@@ -43,7 +43,7 @@ class DrainTest {
                             case "map" ->
                                 writer.state().lwwMap("m", Codec.BYTES).put("k" + i, value);
                             case "topic" -> writer.topic("t", Codec.BYTES).publish(value);
-                            default -> writer.gossip(value);
+                            default -> writer.gossip(Codec.BYTES, value);
                         });
             }
             writes.forEach(CompletableFuture::join);
@@ -114,8 +114,8 @@ class DrainTest {
     @GrapevineTest(nodes = 3, seeds = 3)
     void aLeavingMemberIsNoSafePlace(SimulatedCluster cluster) {
         cluster.partition(2);
-        cluster.node(0).gossip("r").join();
-        cluster.node(1).gossip("r").join();
+        cluster.node(0).gossip(Codec.STRING, "r").join();
+        cluster.node(1).gossip(Codec.STRING, "r").join();
 
         CompletableFuture<LeaveResult> other = cluster.node(1).leave();
         LeaveResult result = cluster.node(0).leave().join();
@@ -206,7 +206,7 @@ class DrainTest {
         cluster.runFor(Duration.ofMillis(100));
 
         for (CompletableFuture<?> write : List.of(
-                node.gossip("r"),
+                node.gossip(Codec.STRING, "r"),
                 node.topic("t", Codec.STRING).publish("m"),
                 node.state().set("s", Codec.STRING).add("e"),
                 node.state().counter("c").add(1)))
@@ -216,7 +216,7 @@ class DrainTest {
     private static void writeOneOfEach(Grapevine node) {
         node.state().lwwMap("m", Codec.STRING).put("k", "v").join();
         node.topic("t", Codec.STRING).publish("m").join();
-        node.gossip("r").join();
+        node.gossip(Codec.STRING, "r").join();
     }
 
     private static Duration timeToClose(SimulatedCluster cluster, int index) {

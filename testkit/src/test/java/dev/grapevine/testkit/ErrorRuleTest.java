@@ -12,16 +12,15 @@ import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Set;
-import dev.grapevine.ORSet;
-import dev.grapevine.RingOwners;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineException;
 import dev.grapevine.LwwMap;
+import dev.grapevine.ORSet;
 import dev.grapevine.Query;
 import dev.grapevine.RejectedException;
 import dev.grapevine.RingOptions;
+import dev.grapevine.RingOwners;
 import dev.grapevine.RpcException;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.Service;
@@ -35,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -98,30 +98,47 @@ class ErrorRuleTest {
                     "node state owner",
                     128,
                     size -> node -> node.state().nodeState(Codec.BYTES).asMap(text(size))),
-new Limit("key of owner", 1024, size -> node -> node.ring("r").owner(text(size))),
-new Limit("key of owners", 1024, size -> node -> node.ring("r").owners(text(size), 1)),
-new Limit("key of owns", 1024, size -> node -> node.ring("r").owns(text(size))),
-new Limit("key of fencingToken", 1024, size -> node -> node.ring("r").fencingToken(text(size))),
-new Limit("key of RingOwners", 1024, size -> node -> RingOwners.of("r", List.of()).owner(text(size))),
-new Limit("name of RingOwners", 128, size -> node -> RingOwners.of(text(size), List.of())),
-new Limit("node name", 128, size -> node -> Grapevine.builder(text(size))),
-new Limit("member", 128, size -> node -> node.member(text(size))),
-new Limit("member of why", 128, size -> node -> node.why(text(size))),
-new Limit("member of phi", 128, size -> node -> node.phi(text(size))),
-new Limit("member of services", 128, size -> node -> node.services().of(text(size))),
-new Limit("member of nodeChecks", 128, size -> node -> node.services().nodeChecks(text(size))),
-new Limit("owner of get", 128, size -> node -> node.state().nodeState(Codec.BYTES).get(text(size), "k")),
-new Limit("owner of keys", 128, size -> node -> node.state().nodeState(Codec.BYTES).keys(text(size))),
-new Limit("fanout", 32, size -> node -> Grapevine.builder("n").fanout(size)),
+            new Limit("key of owner", 1024, size -> node -> node.ring("r").owner(text(size))),
+            new Limit("key of owners", 1024, size -> node -> node.ring("r").owners(text(size), 1)),
+            new Limit("key of owns", 1024, size -> node -> node.ring("r").owns(text(size))),
+            new Limit(
+                    "key of fencingToken", 1024, size -> node -> node.ring("r").fencingToken(text(size))),
+            new Limit(
+                    "key of RingOwners",
+                    1024,
+                    size -> node -> RingOwners.of("r", List.of()).owner(text(size))),
+            new Limit("name of RingOwners", 128, size -> node -> RingOwners.of(text(size), List.of())),
+            new Limit("node name", 128, size -> node -> Grapevine.builder(text(size))),
+            new Limit("member", 128, size -> node -> node.member(text(size))),
+            new Limit("member of why", 128, size -> node -> node.why(text(size))),
+            new Limit("member of phi", 128, size -> node -> node.phi(text(size))),
+            new Limit("member of services", 128, size -> node -> node.services().of(text(size))),
+            new Limit(
+                    "member of nodeChecks", 128, size -> node -> node.services().nodeChecks(text(size))),
+            new Limit(
+                    "owner of get",
+                    128,
+                    size -> node -> node.state().nodeState(Codec.BYTES).get(text(size), "k")),
+            new Limit(
+                    "owner of keys",
+                    128,
+                    size -> node -> node.state().nodeState(Codec.BYTES).keys(text(size))),
+            new Limit("fanout", 32, size -> node -> Grapevine.builder("n").fanout(size)),
             new Limit("ring key", 1024, size -> node -> method(node).requestOwner(text(size), EMPTY)));
 
     private static final List<Limit> SIZES = List.of(
-            new Limit("rumor", MIB, size -> node -> node.gossip(new byte[size])),
+            new Limit("rumor", MIB, size -> node -> node.gossip(Codec.BYTES, new byte[size])),
             new Limit("message", 64 * MIB, size -> node -> topic(node).publish(new byte[size])),
             new Limit("map key", 255, size -> node -> map(node).put(text(size), EMPTY)),
-new Limit("watched map key", 255, size -> node -> map(node).onKeyChange(text(size), change -> {})),
-new Limit("watched multi-value key", 255, size -> node -> node.state().multiValueMap("m", Codec.BYTES).onKeyChange(text(size), change -> {})),
-new Limit("watched node state key", 255, size -> node -> node.state().nodeState(Codec.BYTES).onKeyChange(text(size), change -> {})),
+            new Limit("watched map key", 255, size -> node -> map(node).onKeyChange(text(size), change -> {})),
+            new Limit(
+                    "watched multi-value key",
+                    255,
+                    size -> node -> node.state().multiValueMap("m", Codec.BYTES).onKeyChange(text(size), change -> {})),
+            new Limit(
+                    "watched node state key",
+                    255,
+                    size -> node -> node.state().nodeState(Codec.BYTES).onKeyChange(text(size), change -> {})),
             new Limit("removed key", 255, size -> node -> map(node).remove(text(size))),
             new Limit("map value", 16 * MIB, size -> node -> map(node).put("k", new byte[size])),
             new Limit("putAll key", 255, size -> node -> map(node).putAll(sorted("a", text(size)))),
@@ -168,7 +185,7 @@ new Limit("watched node state key", 255, size -> node -> node.state().nodeState(
             entry("empty member in coordinate", node -> node.coordinate("")),
             entry("long member in request", node -> method(node).request(text(129), EMPTY)),
             entry("surrogate in a ring name", node -> node.ring(LONE_SURROGATE)),
-            entry("surrogate in a rumor", node -> node.gossip(LONE_SURROGATE)),
+            entry("surrogate in a rumor", node -> node.gossip(Codec.STRING, LONE_SURROGATE)),
             entry("empty tag key", node -> node.setTags(Map.of("", "v"))),
             entry("surrogate in a key", node -> map(node).put(LONE_SURROGATE, EMPTY)),
             entry("surrogate in a topic name", node -> node.topic(LONE_SURROGATE, Codec.BYTES)),
@@ -176,7 +193,10 @@ new Limit("watched node state key", 255, size -> node -> node.state().nodeState(
             entry("short key in install", node -> node.keyring().install(new byte[31])),
             entry("short key in use", node -> node.keyring().use(new byte[31])),
             entry("short key in remove", node -> node.keyring().remove(new byte[31])),
-entry("negative member count", node -> { node.awaitMembers(-1); return node; }),
+            entry("negative member count", node -> {
+                node.awaitMembers(-1);
+                return node;
+            }),
             entry("NaN", node -> node.aggregate("a").contribute(Double.NaN)),
             entry("negative time to live", node -> map(node).put("k", EMPTY, NEGATIVE)),
             entry("negative initialSync", node -> node.initialSync(NEGATIVE)),
@@ -194,7 +214,7 @@ entry("negative member count", node -> { node.awaitMembers(-1); return node; }),
                     node -> node.rpc().method("r", BROKEN, BROKEN).request("n", "v")));
 
     private static final Map<String, Call> NULLS = table(
-            entry("rumor", node -> node.gossip((byte[]) null)),
+            entry("rumor", node -> node.gossip(Codec.BYTES, null)),
             entry("seed", node -> node.join((String) null)),
             entry("address", node -> node.setAdvertised(null)),
             entry("tags", node -> node.setTags(null)),
@@ -209,23 +229,23 @@ entry("negative member count", node -> { node.awaitMembers(-1); return node; }),
             entry("service", node -> node.services().register(null)),
             entry("service name", node -> node.services().healthy(null)),
             entry("node name", node -> Grapevine.builder(null)),
-entry("profile", node -> Grapevine.builder("n").profile(null)),
-entry("gossipMode", node -> Grapevine.builder("n").gossipMode(null)),
-entry("dataDirectory", node -> Grapevine.builder("n").dataDirectory(null)),
-entry("executor", node -> Grapevine.builder("n").executor(null)),
-entry("record", node -> Grapevine.builder("n").record(null)),
-entry("start", node -> Grapevine.builder("n").start(null)),
-entry("prefix", node -> map(node).keys(null)),
+            entry("profile", node -> Grapevine.builder("n").profile(null)),
+            entry("gossipMode", node -> Grapevine.builder("n").gossipMode(null)),
+            entry("dataDirectory", node -> Grapevine.builder("n").dataDirectory(null)),
+            entry("executor", node -> Grapevine.builder("n").executor(null)),
+            entry("record", node -> Grapevine.builder("n").record(null)),
+            entry("start", node -> Grapevine.builder("n").start(null)),
+            entry("prefix", node -> map(node).keys(null)),
             entry("owner", node -> node.state().nodeState(Codec.BYTES).asMap(null)),
             entry("timeout", node -> node.initialSync(null)),
             entry("map listener", node -> map(node).onChange(null)),
             entry("topic listener", node -> topic(node).onMessage(null)),
-            entry("rumor listener", node -> node.onRumor(null)),
+            entry("rumor listener", node -> node.onRumor(Codec.BYTES, null)),
             entry("handler", node -> method(node).onRequest(null)));
 
     /** What a leaving node rejects. These wait in buffers of their own, except the rumor. */
     private static final Map<String, Call> SHARED_WRITES = table(
-            entry("gossip", node -> node.gossip("x")),
+            entry("gossip", node -> node.gossip(Codec.STRING, "x")),
             entry("publish", node -> topic(node).publish(EMPTY)),
             entry("put", node -> map(node).put("k", EMPTY)),
             entry("putAll", node -> map(node).putAll(sorted("a", "b"))),
@@ -243,14 +263,14 @@ entry("prefix", node -> map(node).keys(null)),
             entry("setNodeChecks", node -> node.services().setNodeChecks(List.of())));
 
     private static final Map<String, Call> OPENINGS = table(
-entry("ring", node -> node.ring("new")),
-entry("topic", node -> node.topic("new", Codec.BYTES)),
-entry("RPC handler", node -> method(node).onRequest(request -> {})),
-entry("query handler", node -> query(node).onRequest(request -> {})));
+            entry("ring", node -> node.ring("new")),
+            entry("topic", node -> node.topic("new", Codec.BYTES)),
+            entry("RPC handler", node -> method(node).onRequest(request -> {})),
+            entry("query handler", node -> query(node).onRequest(request -> {})));
 
     /** The operations that go through the command queue. */
     private static final Map<String, Call> COMMANDS = table(
-            entry("gossip", node -> node.gossip("x")),
+            entry("gossip", node -> node.gossip(Codec.STRING, "x")),
             entry("join", node -> node.join("10.0.0.9:7946")),
             entry("initialSync", node -> node.initialSync()),
             entry("setTags", node -> node.setTags(Map.of())),
@@ -326,8 +346,8 @@ entry("query handler", node -> query(node).onRequest(request -> {})));
             for (Map<String, Call> calls : List.of(SHARED_WRITES, OWN_WRITES, COMMANDS))
                 assertAll(node, calls, fails(CLOSED));
             assertThat(outcome(() -> awaitMembers(node, SECOND))).isEqualTo(thrown(CLOSED));
-assertAll(node, OPENINGS, thrown(CLOSED));
-assertThat(node.ring("open").owns("k")).isFalse();
+            assertAll(node, OPENINGS, thrown(CLOSED));
+            assertThat(node.ring("open").owns("k")).isFalse();
             assertThat(node.members()).isNotEmpty();
         }
     }
@@ -443,16 +463,58 @@ assertThat(node.ring("open").owns("k")).isFalse();
                         RingOptions.exclusive(5).toString());
     }
 
-@GrapevineTest(nodes = 1, seeds = 1)
-void aSetAddsAllElementsOrNoneAndItsViewIsLiveAndReadOnly(SimulatedCluster cluster) {
-ORSet<String> set = cluster.node(0).state().set("s", Codec.STRING);
-Set<?> view = set.asSet();
-assertThat(outcome(() -> set.addAll(List.of("c", text(256))))).isEqualTo(ILLEGAL_ARGUMENT);
-set.addAll(List.of("b", "a", "b")).join();
-assertThat(view).isEqualTo(Set.of("a", "b"));
-assertThat(Arrays.<Object>asList("a", "c", 7, null, text(256))).filteredOn(view::contains).containsExactly("a");
-assertThatThrownBy(view::clear).isInstanceOf(UnsupportedOperationException.class);
-}
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aSetAddsAllElementsOrNoneAndItsViewIsLiveAndReadOnly(SimulatedCluster cluster) {
+        ORSet<String> set = cluster.node(0).state().set("s", Codec.STRING);
+        Set<?> view = set.asSet();
+        assertThat(outcome(() -> set.addAll(List.of("c", text(256))))).isEqualTo(ILLEGAL_ARGUMENT);
+        set.addAll(List.of("b", "a", "b")).join();
+        assertThat(view).isEqualTo(Set.of("a", "b"));
+        assertThat(Arrays.<Object>asList("a", "c", 7, null, text(256)))
+                .filteredOn(view::contains)
+                .containsExactly("a");
+        assertThatThrownBy(view::clear).isInstanceOf(UnsupportedOperationException.class);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void whatAServiceLacksIsEmpty(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        node.services().register(Service.named("web")).join();
+        cluster.runFor(SECOND);
+        Service found = node.services().find("web").getFirst().service();
+        assertThat(found.address()).isEmpty();
+        assertThat(found.port()).isEmpty();
+        assertThat(found.expiry()).isEmpty();
+        assertThat(List.of(outcome(() -> found.port(-1)), outcome(() -> found.expiry(NEGATIVE))))
+                .containsOnly(ILLEGAL_ARGUMENT);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aRumorThatCannotBeDecodedIsSkippedAndReported(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        List<String> heard = new ArrayList<>();
+        node.onRumor(Codec.STRING, rumor -> heard.add(rumor.value()));
+        node.gossip(Codec.BYTES, new byte[] {-1}).join();
+        node.gossip(Codec.STRING, "text").join();
+        cluster.runFor(SECOND);
+        assertThat(heard).containsExactly("text");
+        assertThat(node.metrics()).containsEntry("decoding_failures", 1L);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void anRpcResponseFailsLikeThatToAQuery(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        List<String> outcomes = new ArrayList<>();
+        method(node).onRequest(request -> {
+            cluster.runFor(SECOND.multipliedBy(2));
+            outcomes.add(outcome(() -> request.respond(EMPTY)));
+            outcomes.add(outcome(() -> request.respond(EMPTY)));
+        });
+        method(node).request(node.name(), EMPTY).join();
+        method(node).request(node.name(), EMPTY, SECOND);
+        cluster.runFor(SECOND.multipliedBy(3));
+        assertThat(outcomes).containsExactly(ACCEPTED, fails(CONFLICT), fails(EXPIRED), fails(CONFLICT));
+    }
 
     @Test
     void theDocumentedReasonsAreRetryable() {

@@ -37,7 +37,7 @@ final class FeatureTour {
     private Ring open(Grapevine node) {
         node.rpc().method("echo", Codec.BYTES, Codec.BYTES).onRequest(request -> request.respond(request.value()));
         node.query("who", Codec.STRING, Codec.STRING).onRequest(query -> query.respond("here"));
-        node.onRumor(rumor -> received.merge("rumors", 1, Integer::sum));
+        node.onRumor(Codec.BYTES, rumor -> received.merge("rumors", 1, Integer::sum));
         for (String topic : List.of("one", "many", "large"))
             node.topic(topic, Codec.BYTES).onMessage(message -> received.merge(topic, 1, Integer::sum));
         node.onMember(change -> {
@@ -92,7 +92,7 @@ final class FeatureTour {
                 last.topic("large", Codec.BYTES)
                         .publish(new byte[1_100_000])
                         .thenCompose(Topic.Publication::deliveredToAll));
-        for (int i = 0; i < 100; i++) first.gossip(bytesBelow(40));
+        for (int i = 0; i < 100; i++) first.gossip(Codec.BYTES, bytesBelow(40));
         awaitEverywhere("100 rumors", "rumors", 100);
     }
 

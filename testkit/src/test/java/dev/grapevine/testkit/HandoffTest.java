@@ -75,8 +75,8 @@ class HandoffTest {
     @GrapevineTest(nodes = 3, seeds = 3)
     void aListenerThatBlocksKeepsNoKeyOutsideTheQuorum(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
-        cluster.node(0).onRumor(rumor -> cluster.runFor(Duration.ofMinutes(5)));
-        cluster.node(0).gossip("wait");
+        cluster.node(0).onRumor(Codec.BYTES, rumor -> cluster.runFor(Duration.ofMinutes(5)));
+        cluster.node(0).gossip(Codec.STRING, "wait");
         cluster.runFor(Duration.ofSeconds(1));
         cluster.crash(1);
         cluster.crash(2);

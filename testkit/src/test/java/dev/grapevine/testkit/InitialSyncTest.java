@@ -30,14 +30,14 @@ class InitialSyncTest {
         for (int i = 0; i < 2000; i++)
             cluster.node(i % 6).state().lwwMap("config", Codec.STRING).put("key-" + i, "value " + i);
         cluster.node(1).state().lwwMap("config", Codec.STRING).put("large", "x".repeat(300_000));
-        cluster.node(2).gossip("a rumor");
+        cluster.node(2).gossip(Codec.STRING, "a rumor");
         cluster.node(3).topic("orders", Codec.STRING).publish("a message");
         cluster.runFor(Duration.ofSeconds(5));
         cluster.loss(0.1);
 
         Grapevine late = cluster.add();
         List<String> received = new ArrayList<>();
-        late.onRumor(rumor -> received.add(rumor.asString()));
+        late.onRumor(Codec.STRING, rumor -> received.add(rumor.value()));
         late.topic("orders", Codec.STRING).onMessage(message -> received.add(message.value()));
         Fault split = cluster.partition(6);
         CompletableFuture<Void> synced = late.initialSync(Duration.ofMinutes(5));

@@ -23,7 +23,7 @@ class ServicesTest {
     private static List<String> healthy(Grapevine node, String service) {
         return node.services().healthy(service).stream()
                 .map(instance ->
-                        instance.node().name() + ":" + instance.service().port())
+                        instance.node().name() + ":" + instance.service().port().orElse(0))
                 .toList();
     }
 

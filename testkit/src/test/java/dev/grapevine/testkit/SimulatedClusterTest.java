@@ -36,7 +36,7 @@ class SimulatedClusterTest {
     private static Deployment<List<String>> rumors(SimulatedCluster cluster) {
         return cluster.deploy(node -> {
             List<String> texts = new ArrayList<>();
-            node.onRumor(rumor -> texts.add(rumor.asString()));
+            node.onRumor(Codec.STRING, rumor -> texts.add(rumor.value()));
             return texts;
         });
     }
@@ -78,7 +78,7 @@ class SimulatedClusterTest {
     void aRumorPassesAHealedPartition(SimulatedCluster cluster) {
         Deployment<List<String>> received = rumors(cluster);
         Fault split = cluster.partitionInHalves();
-        cluster.node(0).gossip("over here");
+        cluster.node(0).gossip(Codec.STRING, "over here");
         cluster.eventually(
                 "one half has heard it",
                 TIMEOUT,
@@ -100,7 +100,7 @@ class SimulatedClusterTest {
     void noRumorIsDeliveredTwiceUnderLoss(SimulatedCluster cluster) {
         Deployment<List<String>> received = rumors(cluster);
         cluster.loss(0.2);
-        cluster.node(1).gossip("once");
+        cluster.node(1).gossip(Codec.STRING, "once");
         cluster.always(
                 "no rumor is heard twice",
                 Duration.ofSeconds(5),
@@ -162,16 +162,18 @@ class SimulatedClusterTest {
 
     private static long hashOfARun(long seed) {
         try (SimulatedCluster cluster = SimulatedCluster.of(5, seed)) {
-            cluster.deploy(node -> node.onRumor(rumor -> node.state()
-                    .lwwMap("echo", Codec.BYTES)
-                    .put(node.name(), rumor.bytes())
-                    .join()
-                    .replicatedToQuorum()
-                    .join()));
+            cluster.deploy(node -> node.onRumor(
+                    Codec.BYTES,
+                    rumor -> node.state()
+                            .lwwMap("echo", Codec.BYTES)
+                            .put(node.name(), rumor.value())
+                            .join()
+                            .replicatedToQuorum()
+                            .join()));
             cluster.awaitJoined();
             cluster.restart(2);
             cluster.pause(4);
-            cluster.node(0).gossip("x");
+            cluster.node(0).gossip(Codec.STRING, "x");
             cluster.runFor(Duration.ofSeconds(2));
             cluster.resume(4);
             cluster.oneWay(0, 1);
@@ -185,7 +187,7 @@ class SimulatedClusterTest {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             Deployment<List<String>> received = rumors(cluster);
             cluster.awaitJoined();
-            cluster.node(0).gossip("a");
+            cluster.node(0).gossip(Codec.STRING, "a");
             cluster.runFor(TIMEOUT);
             List<String> before = received.on(cluster.node(1));
             assertThat(before).containsExactly("a");
@@ -193,7 +195,7 @@ class SimulatedClusterTest {
             assertThatThrownBy(() -> received.on(cluster.node(1))).hasMessage("nothing runs on node-1");
             cluster.start(1);
             cluster.awaitJoined();
-            cluster.node(2).gossip("b");
+            cluster.node(2).gossip(Codec.STRING, "b");
             cluster.runFor(TIMEOUT);
             assertThat(received.on(cluster.node(1)))
                     .containsExactlyInAnyOrder("a", "b")
@@ -213,7 +215,7 @@ class SimulatedClusterTest {
         Set<String> done = new HashSet<>();
         for (Grapevine node : cluster.nodes()) {
             node.query("who", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("here"));
-            node.onRumor(rumor -> {
+            node.onRumor(Codec.BYTES, rumor -> {
                 // Each listener waits for those of all other nodes.
                 node.state()
                         .lwwMap("ready", Codec.STRING)
@@ -233,7 +235,7 @@ class SimulatedClusterTest {
         Grapevine asking = cluster.node(1);
         asking.onMember(change ->
                 asking.query("who", Codec.STRING, Codec.STRING).send("").join());
-        cluster.node(0).gossip("go");
+        cluster.node(0).gossip(Codec.STRING, "go");
         cluster.node(2).setTags(Map.of("changed", "yes"));
         cluster.after(
                 Duration.ofSeconds(1),
@@ -243,10 +245,10 @@ class SimulatedClusterTest {
 
     @GrapevineTest(nodes = 3, seeds = 2)
     void whatAListenerThrowsFailsTheTest(SimulatedCluster cluster) {
-        cluster.node(1).onRumor(rumor -> {
+        cluster.node(1).onRumor(Codec.BYTES, rumor -> {
             throw new IllegalStateException("a bug of mine");
         });
-        cluster.node(0).gossip("x");
+        cluster.node(0).gossip(Codec.STRING, "x");
         assertThatThrownBy(() -> cluster.runFor(TIMEOUT))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("a listener of node-1 threw")
@@ -287,14 +289,14 @@ class SimulatedClusterTest {
                 .isInstanceOf(CompletionException.class)
                 .hasCauseInstanceOf(RejectedException.class);
         CompletableFuture<Void> both = CompletableFuture.allOf(
-                cluster.node(1).gossip("1"), cluster.node(2).gossip("2"));
+                cluster.node(1).gossip(Codec.STRING, "1"), cluster.node(2).gossip(Codec.STRING, "2"));
         cluster.await(both);
     }
 
     /** A node's future that never completes. */
     private record CompletableFutureOf(Grapevine node) {
         CompletableFuture<String> never() {
-            return node.gossip("x").newIncompleteFuture();
+            return node.gossip(Codec.STRING, "x").newIncompleteFuture();
         }
     }
 
@@ -314,7 +316,7 @@ class SimulatedClusterTest {
             List<Throwable> thrown = new ArrayList<>();
             Thread other = Thread.ofPlatform().name("mine").start(() -> {
                 try {
-                    cluster.node(0).gossip("x");
+                    cluster.node(0).gossip(Codec.STRING, "x");
                 } catch (IllegalStateException e) {
                     thrown.add(e);
                 }
@@ -325,7 +327,7 @@ class SimulatedClusterTest {
                     .satisfies(e ->
                             assertThat(e).hasMessageContaining("the thread mine does not belong to the simulation"));
             List<String> later = new ArrayList<>();
-            cluster.node(0).gossip("x").thenRunAsync(() -> later.add("done"));
+            cluster.node(0).gossip(Codec.STRING, "x").thenRunAsync(() -> later.add("done"));
             cluster.runFor(Duration.ofSeconds(1));
             assertThat(later).hasSize(1);
         }

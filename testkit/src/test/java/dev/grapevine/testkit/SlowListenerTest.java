@@ -147,6 +147,7 @@ class SlowListenerTest {
         Runnable block = blockOnce(cluster);
         cluster.node(0)
                 .onRumor(
+                        Codec.BYTES,
                         rumor -> {
                             block.run();
                             heardAndLost[0]++;
@@ -154,7 +155,7 @@ class SlowListenerTest {
                         count -> heardAndLost[1] += count);
 
         for (int i = 0; i < 8; i++) {
-            cluster.node(0).gossip(new byte[1 << 20]).join();
+            cluster.node(0).gossip(Codec.BYTES, new byte[1 << 20]).join();
             cluster.runFor(Duration.ofSeconds(3));
         }
         cluster.runFor(BLOCKED);
@@ -185,12 +186,12 @@ class SlowListenerTest {
     @GrapevineTest(nodes = 1, seeds = 1)
     void closingASubscriptionDiscardsItsQueue(SimulatedCluster cluster) {
         List<String> heard = new ArrayList<>();
-        Subscription subscription = cluster.node(0).onRumor(rumor -> {
+        Subscription subscription = cluster.node(0).onRumor(Codec.STRING, rumor -> {
             cluster.runFor(Duration.ofSeconds(1));
-            heard.add(rumor.asString());
+            heard.add(rumor.value());
         });
-        cluster.node(0).gossip("running").join();
-        cluster.node(0).gossip("queued").join();
+        cluster.node(0).gossip(Codec.STRING, "running").join();
+        cluster.node(0).gossip(Codec.STRING, "queued").join();
 
         subscription.close();
         cluster.runFor(Duration.ofSeconds(5));

@@ -1,6 +1,5 @@
 package dev.grapevine.agent.api;
 
-import java.util.Optional;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
@@ -10,6 +9,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.net.InetAddress;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -53,7 +53,10 @@ final class AgentEndpoints {
 
     /** Removes a failed member with all its services. Idempotent, since clients call it once per service. */
     Response removeNode(String name) {
-        Member member = Optional.of(name).filter(Member::isValidName).flatMap(node::member).orElseThrow(() -> new HttpException(404, "unknown member '" + name + "'"));
+        Member member = Optional.of(name)
+                .filter(Member::isValidName)
+                .flatMap(node::member)
+                .orElseThrow(() -> new HttpException(404, "unknown member '" + name + "'"));
         if (member.isLive())
             throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");
         if (member.status() != Status.LEFT)

@@ -106,19 +106,27 @@ record CatalogChange(
 
     private static Optional<Difference> definition(Service before, Service after) {
         Map<String, Function<Service, Object>> fields = new TreeMap<>(Map.of(
-                "address", Service::address,
-                "port", Service::port,
+                "address", service -> service.address().orElse(""),
+                "port", service -> service.port().orElse(0),
                 "tags", Service::tags,
                 "metadata", service -> new TreeMap<>(service.metadata()),
                 "weight", Service::weight,
                 "warning weight", Service::warningWeight,
-                "tagged addresses", service -> new TreeMap<>(service.taggedAddresses())));
+                "tagged addresses", CatalogChange::taggedAddresses));
         List<String> parts = new ArrayList<>();
         fields.forEach((name, field) -> {
             if (!field.apply(before).equals(field.apply(after)))
                 parts.add(name + " from '" + field.apply(before) + "' to '" + field.apply(after) + "'");
         });
         return parts.isEmpty() ? Optional.empty() : Optional.of(new Difference("updated", String.join("; ", parts)));
+    }
+
+    private static Map<String, String> taggedAddresses(Service service) {
+        Map<String, String> tagged = new TreeMap<>();
+        service.taggedAddresses()
+                .forEach((tag, at) ->
+                        tagged.put(tag, at.address() + " port " + at.port().orElse(0)));
+        return tagged;
     }
 
     /** Replaces many simultaneous changes by a summary for each host, then for each service, or else by a single one. */

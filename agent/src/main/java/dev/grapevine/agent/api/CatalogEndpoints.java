@@ -1,6 +1,5 @@
 package dev.grapevine.agent.api;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.api.Consul.AgentService;
@@ -12,6 +11,7 @@ import dev.grapevine.agent.catalog.Instance;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
+import dev.grapevine.membership.Member;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -227,7 +227,7 @@ final class CatalogEndpoints {
         if (from.equals(to)) return Duration.ZERO;
         // The client may name anything, and an external host is no member.
         if (!Member.isValidName(from) || !Member.isValidName(to)) return UNKNOWN_RTT;
-if (node.member(from).isEmpty() || node.member(to).isEmpty()) return UNKNOWN_RTT;
+        if (node.member(from).isEmpty() || node.member(to).isEmpty()) return UNKNOWN_RTT;
         return node.rtt(from, to)
                 .completeOnTimeout(UNKNOWN_RTT, 1, TimeUnit.SECONDS)
                 .exceptionally(failure -> UNKNOWN_RTT)

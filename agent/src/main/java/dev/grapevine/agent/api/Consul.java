@@ -121,10 +121,10 @@ final class Consul {
                     service.id(),
                     service.name(),
                     service.tags(),
-                    service.address(),
+                    service.address().orElse(""),
                     taggedAddressesOf(service),
                     service.metadata(),
-                    service.port(),
+                    service.port().orElse(0),
                     new Weights(service.weight(), service.warningWeight()),
                     false,
                     Proxy.NONE,
@@ -137,13 +137,15 @@ final class Consul {
         /** As in Consul, a service's own IP address is the default for its family on both networks. */
         private static Map<String, ServiceAddress> taggedAddressesOf(Service service) {
             Map<String, ServiceAddress> tagged = new HashMap<>();
-            String own = service.address();
+            String own = service.address().orElse("");
             if (!own.isEmpty() && Address.parse(own, 1) != null)
                 for (String network : List.of("lan", "wan"))
                     tagged.put(
-                            network + (own.contains(":") ? "_ipv6" : "_ipv4"), new ServiceAddress(own, service.port()));
+                            network + (own.contains(":") ? "_ipv6" : "_ipv4"),
+                            new ServiceAddress(own, service.port().orElse(0)));
             service.taggedAddresses()
-                    .forEach((tag, at) -> tagged.put(tag, new ServiceAddress(at.address(), at.port())));
+                    .forEach((tag, at) -> tagged.put(
+                            tag, new ServiceAddress(at.address(), at.port().orElse(0))));
             return Map.copyOf(tagged);
         }
     }

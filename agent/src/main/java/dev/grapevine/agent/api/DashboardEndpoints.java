@@ -158,7 +158,7 @@ final class DashboardEndpoints {
                 service.name(),
                 service.id(),
                 instance.host().name(),
-                instance.address() + ":" + service.port(),
+                instance.address() + ":" + service.port().orElse(0),
                 Diagnosis.name(instance.health()),
                 Diagnosis.of(instance)));
         texts.addAll(service.tags());
@@ -172,7 +172,7 @@ final class DashboardEndpoints {
                 service.name(),
                 service.id(),
                 instance.address(),
-                service.port(),
+                service.port().orElse(0),
                 Diagnosis.name(instance.health()),
                 Diagnosis.of(instance),
                 service.tags(),

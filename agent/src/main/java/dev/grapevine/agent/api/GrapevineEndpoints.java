@@ -116,7 +116,8 @@ final class GrapevineEndpoints {
 
     Response why(Request request) {
         String name = request.pathParam();
-        if (!Member.isValidName(name) || node.member(name).isEmpty()) throw new HttpException(404, "unknown member '" + name + "'");
+        if (!Member.isValidName(name) || node.member(name).isEmpty())
+            throw new HttpException(404, "unknown member '" + name + "'");
         return Response.json(
                 new MemberEvidence(name, node.describe(name).lines().toList()));
     }
@@ -186,7 +187,7 @@ final class GrapevineEndpoints {
                                 instance.host().name(),
                                 instance.service().id(),
                                 instance.address(),
-                                instance.service().port(),
+                                instance.service().port().orElse(0),
                                 Consul.status(instance.health())))
                         .toList());
     }

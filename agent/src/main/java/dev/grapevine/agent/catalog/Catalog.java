@@ -218,7 +218,9 @@ public final class Catalog {
 
     /** Returns the host with this name, in any case. */
     public Optional<Host> host(String name) {
-        return Optional.of(name).filter(Member::isValidName).flatMap(node::member)
+        return Optional.of(name)
+                .filter(Member::isValidName)
+                .flatMap(node::member)
                 .filter(member -> member.status() != Status.LEFT)
                 .map(member -> hostOf(member, node.services().nodeChecks(name)))
                 .or(() -> external.host(name))

@@ -15,7 +15,7 @@ public record Instance(Host host, Service service) {
 
     /** Returns the address for clients: the service's own if it has one, otherwise the host's. */
     public String address() {
-        return service.address().isEmpty() ? host.address() : service.address();
+        return service.address().orElseGet(host::address);
     }
 
     /** Returns the service's zone, or else the host's; empty if neither has one. */

@@ -134,7 +134,7 @@ public final class DnsResolver {
             if (target == null) continue; // one unusable address must not hide the other instances
             Service service = instance.service();
             int weight = instance.health() == Health.PASSING ? service.weight() : service.warningWeight();
-            answer.add(records.srv(question.name(), weight, service.port(), target));
+            answer.add(records.srv(question.name(), weight, service.port().orElse(0), target));
         }
         return true;
     }
@@ -266,7 +266,7 @@ public final class DnsResolver {
         if (names.isEmpty())
             for (Host host : hosts)
                 for (Service service : catalog.servicesOf(host))
-                    if (Arrays.equals(ip, Records.ip(service.address())))
+                    if (Arrays.equals(ip, Records.ip(service.address().orElse(""))))
                         names.add(Records.name(service.name() + ".service", question.zone()));
         names.removeIf(Objects::isNull);
         if (question.wants(Type.PTR)) for (Name name : names) answer.add(records.ptr(question.name(), name));

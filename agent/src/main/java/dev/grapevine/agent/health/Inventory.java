@@ -77,8 +77,9 @@ final class Inventory {
         for (HealthCheck check : checksOf(id)) {
             service = service.with(view.apply(check));
             Duration limit = check.deregisterAfter();
-            if (limit.isPositive() && (service.expiry().isZero() || limit.compareTo(service.expiry()) < 0))
-                service = service.expiry(limit);
+            if (limit.isPositive()
+                    && (service.expiry().isEmpty()
+                            || limit.compareTo(service.expiry().get()) < 0)) service = service.expiry(limit);
         }
         return service;
     }

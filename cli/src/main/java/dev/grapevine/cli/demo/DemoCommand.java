@@ -1,5 +1,6 @@
 package dev.grapevine.cli.demo;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
@@ -162,7 +163,7 @@ public final class DemoCommand implements Callable<Integer> {
                 progress = bar;
                 startNanos = System.nanoTime();
             }
-            nodes.get(0).gossip(message).join();
+            nodes.get(0).gossip(Codec.STRING, message).join();
             kill(cluster);
             await(() -> informed() == nodeCount - killCount, spreadTimeout());
             synchronized (this) {

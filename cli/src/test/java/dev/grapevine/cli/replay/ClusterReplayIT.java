@@ -3,6 +3,7 @@ package dev.grapevine.cli.replay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
 import dev.grapevine.membership.Member;
@@ -68,7 +69,7 @@ class ClusterReplayIT {
                 startNanos.add(nodes.getLast().startNanos());
             }
             for (Grapevine node : nodes) node.awaitMembers(NODES, timeout);
-            nodes.get(2).gossip("a rumor").join();
+            nodes.get(2).gossip(Codec.STRING, "a rumor").join();
             assertThat(allReceived.await(30, TimeUnit.SECONDS)).isTrue();
             nodes.get(5).kill();
             for (Grapevine node : nodes.subList(0, 5))

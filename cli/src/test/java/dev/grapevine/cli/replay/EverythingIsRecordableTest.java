@@ -7,6 +7,8 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.RingMembership;
+import dev.grapevine.internal.OpenRing;
 import dev.grapevine.internal.Recordable;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.stack.NodeCommand;
@@ -71,6 +73,7 @@ class EverythingIsRecordableTest {
         switch (type) {
             case Class<?> scalar when scalar.isPrimitive() || scalar.isEnum() || SCALARS.contains(scalar) -> {}
             case Class<?> recordable when Recordable.class.isAssignableFrom(recordable) -> {}
+            case Class<?> opaque when opaque == RingMembership.class -> visit(OpenRing.class, path);
             case Class<?> array when array.isArray() -> visit(array.getComponentType(), path);
             case Class<?> recordType
             when recordType.isRecord() -> {

@@ -83,14 +83,14 @@ final class RingLoadBalancer extends LoadBalancer {
         String ring = resolved.getLoadBalancingPolicyConfig() instanceof String name && !name.isEmpty()
                 ? name
                 : lookup.service();
-RingOwners owners;
-try {
-owners = RingOwners.of(ring, lookup.members());
-} catch (IllegalArgumentException e) {
-Status error = Status.UNAVAILABLE.withDescription(e.getMessage());
-handleNameResolutionError(error);
-return error;
-}
+        RingOwners owners;
+        try {
+            owners = RingOwners.of(ring, lookup.members());
+        } catch (IllegalArgumentException e) {
+            Status error = Status.UNAVAILABLE.withDescription(e.getMessage());
+            handleNameResolutionError(error);
+            return error;
+        }
         Map<EquivalentAddressGroup, Connection> before = connections;
         connections = new LinkedHashMap<>();
         for (EquivalentAddressGroup endpoint : lookup.endpoints())

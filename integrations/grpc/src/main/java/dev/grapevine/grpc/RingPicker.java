@@ -39,11 +39,11 @@ final class RingPicker extends SubchannelPicker {
         String key = call.getCallOptions().getOption(RingLoadBalancerProvider.KEY);
         if (key == null) return withoutKey.get(Math.floorMod(turn.getAndIncrement(), withoutKey.size()));
         String owner;
-try {
-owner = owners.owner(key).orElse(null);
-} catch (IllegalArgumentException e) { // a picker that throws can break the whole channel
-return PickResult.withDrop(Status.INTERNAL.withDescription("invalid ring key: " + e.getMessage()));
-}
+        try {
+            owner = owners.owner(key).orElse(null);
+        } catch (IllegalArgumentException e) { // a picker that throws can break the whole channel
+            return PickResult.withDrop(Status.INTERNAL.withDescription("invalid ring key: " + e.getMessage()));
+        }
         if (owner == null)
             return PickResult.withError(Status.UNAVAILABLE.withDescription("no live member takes part in ring " + ring
                     + ": the servers must call node.ring(\"" + ring + "\")"));

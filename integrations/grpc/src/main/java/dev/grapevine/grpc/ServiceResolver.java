@@ -99,7 +99,7 @@ final class ServiceResolver extends NameResolver {
         List<String> problems = new ArrayList<>();
         for (Instance instance : node.services().healthy(service)) {
             String member = instance.node().name();
-            int port = instance.service().port();
+            int port = instance.service().port().orElse(0);
             if (port == 0) {
                 problems.add(member + " has registered no port");
                 continue;

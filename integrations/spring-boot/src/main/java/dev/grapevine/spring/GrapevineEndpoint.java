@@ -1,12 +1,12 @@
 package dev.grapevine.spring;
 
-import java.util.Optional;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
@@ -52,7 +52,9 @@ final class GrapevineEndpoint {
     @ReadOperation
     @Nullable
     MemberDetails why(@Selector String name) {
-        return Optional.of(name).filter(Member::isValidName).flatMap(node::member)
+        return Optional.of(name)
+                .filter(Member::isValidName)
+                .flatMap(node::member)
                 .map(member -> new MemberDetails(
                         MemberInfo.of(member),
                         node.why(name).stream()

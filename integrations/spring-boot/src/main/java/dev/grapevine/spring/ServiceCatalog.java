@@ -59,7 +59,7 @@ final class ServiceCatalog implements AutoCloseable {
     /** Returns whether the instances have changed. */
     private synchronized boolean refresh(String name) {
         List<Instance> healthy = node.services().healthy(name).stream()
-                .filter(instance -> instance.service().port() != 0)
+                .filter(instance -> instance.service().port().isPresent())
                 .toList();
         // A suspect has just missed a probe. Avoiding it costs little, unless it is all there is.
         List<Instance> alive = healthy.stream()
@@ -90,7 +90,7 @@ final class ServiceCatalog implements AutoCloseable {
                 instanceId(instance.node().name(), service.id()),
                 service.name(),
                 uriHost(instance.address()),
-                service.port(),
+                service.port().orElseThrow(),
                 Boolean.parseBoolean(metadata.get(LocalService.SECURE)),
                 Collections.unmodifiableMap(metadata));
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.cli.replay;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
@@ -42,11 +43,11 @@ final class RecordedCluster {
             List<CountDownLatch> receipts = new ArrayList<>();
             for (Grapevine node : cluster) {
                 var latch = new CountDownLatch(2);
-                node.onRumor(rumor -> latch.countDown());
+                node.onRumor(Codec.BYTES, rumor -> latch.countDown());
                 receipts.add(latch);
             }
-            cluster.get(0).gossip("Secret Code: 1234").join();
-            cluster.get(1).gossip(new byte[60_000]).join(); // sent over TCP
+            cluster.get(0).gossip(Codec.STRING, "Secret Code: 1234").join();
+            cluster.get(1).gossip(Codec.BYTES, new byte[60_000]).join(); // sent over TCP
             for (var latch : receipts) await(latch);
             cluster.get(1).setTags(Map.of("role", "db", "az", "2")).join();
             if (encrypted) {

@@ -2,7 +2,6 @@ package dev.grapevine.examples.dynamo;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.Optional;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.grapevine.Codec;
@@ -13,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.CharacterCodingException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import org.slf4j.Logger;
@@ -151,7 +151,10 @@ final class HttpApi implements AutoCloseable {
     }
 
     private Reply remove(String name) {
-        Member member = Optional.of(name).filter(Member::isValidName).flatMap(node::member).orElseThrow(() -> new BadRequest(404, "no member is named " + name));
+        Member member = Optional.of(name)
+                .filter(Member::isValidName)
+                .flatMap(node::member)
+                .orElseThrow(() -> new BadRequest(404, "no member is named " + name));
         if (member.isLive()) throw new BadRequest(409, name + " is up: stop it first");
         node.forceLeave(name).join();
         return members();
