@@ -19,6 +19,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -285,20 +286,23 @@ final class StateCluster {
     }
 
     void write(int node, StateKey key, byte @Nullable [] value, @Nullable VersionVector context) {
-        Entry current = nodes[node].store().get(key);
-        overwrittenByCommand.put(++lastCommandId, overwrittenSiblings(current, context));
+        boolean isLww = key.namespace().startsWith("l"); // its removals are writes of a marker
+        overwrittenByCommand.put(
+                ++lastCommandId, overwrittenSiblings(nodes[node].store(), key, context, value == null && !isLww));
         byte[] contextBytes = context == null ? null : context.bytes();
-        submit(
-                node,
-                new StateCommand.Write(key, value, contextBytes, key.namespace().startsWith("l")));
+        submit(node, new StateCommand.Write(key, value, contextBytes, isLww));
     }
 
-    private static Entry overwrittenSiblings(@Nullable Entry current, @Nullable VersionVector context) {
-        if (current == null) return Entry.ABSENT;
-        if (context == null) return current;
+    private static Entry overwrittenSiblings(
+            StateStore store, StateKey key, @Nullable VersionVector context, boolean isRemoval) {
+        Entry current = Objects.requireNonNullElse(store.get(key), Entry.ABSENT);
         List<Sibling> replaced = new ArrayList<>();
         for (Sibling sibling : current.siblings())
-            if (context.covers(sibling.origin(), sibling.version())) replaced.add(sibling);
+            if (context == null || context.covers(sibling.origin(), sibling.version())) replaced.add(sibling);
+        // A write without a context, or a removal of all that is visible, also supersedes lost values.
+        boolean replacesAll = context == null || isRemoval && replaced.equals(current.siblings());
+        if (replacesAll && store.lostValues.hasGivenWay(key))
+            replaced.addAll(store.getMerged(key).siblings());
         return new Entry(current.context(), replaced);
     }
 

@@ -512,6 +512,21 @@ class StateClusterTest {
     }
 
     @Test
+    void aWriteWithoutAContextSupersedesALostValue() {
+        StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL), 1);
+        StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "k");
+        StateStore survivor = cluster.nodes[1].store();
+        cluster.put(0, key, new byte[5000]);
+        while (survivor.pending.isEmpty() && cluster.nowNanos < SECOND) cluster.runFor(cluster.minDelayNanos);
+        cluster.crash(0);
+        cluster.runFor(10 * SECOND);
+        assertThat(survivor.lostValues.hasGivenWay(key)).isTrue();
+        cluster.put(1, key, utf8("new"));
+        assertThat(survivor.pending).isEmpty();
+        assertThat(History.visible(survivor)).isEqualTo(cluster.history.surviving());
+    }
+
+    @Test
     void noDeletedKeyIsResurrectedUnderRandomFaults() {
         TestRuns.forEachSeed(40, 2_000, seed -> {
             StateCluster cluster = Chaos.run(5, seed, 60);
