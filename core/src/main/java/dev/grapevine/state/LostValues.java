@@ -54,18 +54,30 @@ final class LostValues {
                 && merged.presentSiblings().isEmpty();
     }
 
-    /** Shows the previous values that a peer has and this node may have never seen. */
+    /**
+     * Shows the previous values that a peer has and this node has never seen. The visible version vector may have been
+     * pruned, so only the logs can tell those from stale copies. It covers a stale copy afterwards, so the peer drops
+     * that too when it next asks.
+     */
     void adoptPrevious(StateKey key, Entry previous) {
         if (!needsPrevious(key)) return;
         Entry shown = store.visible.get(key);
-        show(key, merge(shown, previous));
+        show(key, merge(shown, previous, (origin, version) -> wasVisible(key, origin, version)));
+    }
+
+    /** Returns whether an update of this key was visible, or overwritten by one that was. */
+    private boolean wasVisible(StateKey key, Origin origin, long version) {
+        OriginLog log = store.logs.get(origin);
+        return log != null && log.visibleVersionOf(key) >= version;
     }
 
     /** Merges two visible entries, keeping the bytes of large values that either has. */
     static Entry merge(Entry first, Entry second) {
-        return first.merge(second, (origin, version) -> false)
-                .withLoadedValues(first::value)
-                .withLoadedValues(second::value);
+        return merge(first, second, (origin, version) -> false);
+    }
+
+    private static Entry merge(Entry first, Entry second, Entry.Seen seen) {
+        return first.merge(second, seen).withLoadedValues(first::value).withLoadedValues(second::value);
     }
 
     private void show(StateKey key, Entry entry) {

@@ -59,6 +59,11 @@ final class OriginLog {
         return visibleVersion;
     }
 
+    /** Like {@link #visibleVersion()}, for the updates of one key. */
+    long visibleVersionOf(StateKey key) {
+        return heldKeys.getOrDefault(key, complete);
+    }
+
     /** Returns whether {@link #visibleVersion(Predicate)} has reached {@code version}. It is fast if not. */
     boolean isVisible(long version, Predicate<StateKey> ignored) {
         if (complete < version) return false;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class StateStoreTest {
@@ -84,6 +85,45 @@ class StateStoreTest {
         restored.onValueArrived(other.id(), other);
         assertThat(restored.entries()).isEqualTo(remote.entries());
         assertThat(restored.visibleVersion(REMOTE)).isEqualTo(remote.visibleVersion(REMOTE));
+    }
+
+    @Test
+    void aLostValueDoesNotResurrectAnOverwrittenOne() {
+        assertStalePreviousValueIsDropped(store -> store.put(LOCAL, KEY, null, Value.of(new byte[] {2}), 0));
+    }
+
+    @Test
+    void aLostValueDoesNotResurrectADeletedOne() {
+        assertStalePreviousValueIsDropped(store -> store.remove(LOCAL, KEY, null));
+    }
+
+    private static void assertStalePreviousValueIsDropped(Consumer<StateStore> supersede) {
+        StateStore stale = new StateStore();
+        stale.put(REMOTE, KEY, null, Value.of(new byte[] {1}), 0);
+        StateStore local = new StateStore(0);
+        Stores.snapshot(stale).fill(local);
+        supersede.accept(local);
+        assertThat(local.collector.collect(local.collector.requiredVersions(10)))
+                .isOne();
+        List<Sibling> expected = local.visible.get(KEY).siblings();
+        StateStore writer = Stores.copy(local, 0);
+        Value large = Value.of(new byte[5000]);
+        writer.put(new Origin("writer", 1, true), KEY, null, large, 0);
+        Snapshot written = Stores.snapshot(writer);
+        StateStore newcomer = new StateStore();
+        for (StateStore store : List.of(local, stale, newcomer)) {
+            store.reconcile(KEY, withoutBytes(writer.getMerged(KEY)), written.completed());
+            store.finishReconciliation(written.completed(), written.collected());
+            store.lostValues.onLost(large.id());
+        }
+
+        local.lostValues.adoptPrevious(KEY, stale.visible.get(KEY));
+
+        assertThat(local.visible.get(KEY).siblings()).isEqualTo(expected);
+        for (StateStore store : List.of(stale, newcomer)) {
+            store.lostValues.adoptPrevious(KEY, local.visible.get(KEY));
+            assertThat(store.visible.get(KEY).siblings()).isEqualTo(expected);
+        }
     }
 
     // Strips the bytes of large values, which are transferred separately.
