@@ -33,6 +33,7 @@ import dev.grapevine.wire.Wire;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -295,9 +296,10 @@ public final class Grapevine implements AutoCloseable {
 
     private boolean waitFor(BooleanSupplier condition, Duration timeout) {
         Duration wait = Duration.ofNanos(Waits.toNanos(timeout));
+        RejectedException.throwIfClosed(driver, "wait for members");
         try {
             if (driver.await(condition, wait)) return true;
-            if (driver.closed().isDone()) throw new RejectedException(RejectionReason.CLOSED, name + " is closed");
+            RejectedException.throwIfClosed(driver, "wait for members");
             return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -716,7 +718,7 @@ public final class Grapevine implements AutoCloseable {
          * sends less traffic and detects crashes later; {@code grapevine sim sweep} quantifies the trade-off.
          */
         public Builder probeInterval(Duration interval) {
-            config.probeInterval = positive("probeInterval", interval);
+            config.probeInterval = period("probeInterval", interval);
             return this;
         }
 
@@ -726,7 +728,7 @@ public final class Grapevine implements AutoCloseable {
          * detects crashes later.
          */
         public Builder suspicionTimeout(Duration duration) {
-            config.suspicionTimeout = positive("suspicionTimeout", duration);
+            config.suspicionTimeout = period("suspicionTimeout", duration);
             return this;
         }
 
@@ -743,6 +745,13 @@ public final class Grapevine implements AutoCloseable {
             return this;
         }
 
+        /** Checks a duration that the node multiplies and adds to its clock, which overflows after 292 years. */
+        private static Duration period(String setting, Duration duration) {
+            if (duration.compareTo(ChronoUnit.DECADES.getDuration()) > 0)
+                throw new IllegalArgumentException(setting + " must be at most ten years: " + duration);
+            return positive(setting, duration);
+        }
+
         private static Duration positive(String setting, Duration duration) {
             if (!duration.isPositive()) throw new IllegalArgumentException(setting + " must be positive: " + duration);
             return duration;
@@ -754,7 +763,7 @@ public final class Grapevine implements AutoCloseable {
          * dropped from the member list. The shortest setting in the cluster applies.
          */
         public Builder reapFailedAfter(Duration duration) {
-            config.reapFailedAfter = positive("reapFailedAfter", duration);
+            config.reapFailedAfter = period("reapFailedAfter", duration);
             return this;
         }
 
@@ -908,7 +917,7 @@ public final class Grapevine implements AutoCloseable {
         public Builder fsyncInterval(Duration interval) {
             if (interval.isNegative())
                 throw new IllegalArgumentException("fsyncInterval must not be negative: " + interval);
-            config.fsyncInterval = interval;
+            config.fsyncInterval = interval.isZero() ? interval : period("fsyncInterval", interval);
             return this;
         }
 
@@ -936,7 +945,7 @@ public final class Grapevine implements AutoCloseable {
 
         /** Sets the interval between rumor rounds, {@code > 0}; the default comes from the profile (LAN: 200 ms). */
         public Builder gossipInterval(Duration interval) {
-            config.gossipInterval = positive("gossipInterval", interval);
+            config.gossipInterval = period("gossipInterval", interval);
             return this;
         }
 

@@ -138,14 +138,14 @@ public final class LwwMap<V> {
     /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
     public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        Replica.checkKey(Objects.requireNonNull(prefix, "prefix must not be null"));
+        StateKey.checkName(Objects.requireNonNull(prefix, "prefix must not be null"));
         return listen(key -> key.startsWith(prefix), listener);
     }
 
     /** Like {@link #onChange(Consumer)}, for one key. */
     public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        return listen(Replica.checkKey(key)::equals, listener);
+        return listen(StateKey.checkName(key)::equals, listener);
     }
 
     private Subscription listen(Predicate<String> keys, Consumer<? super Change<V>> listener) {

@@ -29,12 +29,14 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of the values
  */
 public final class MultiValueMap<V> {
-    /** The siblings of a key together with their causal context. Pass it to the write that is based on it. */
+    /** The siblings of a key together with their causal context. Pass it to a write of the same key that is based on it. */
     public static final class Read<V> {
+        private final StateKey key;
         private final List<V> values;
         private final VersionVector context;
 
-        private Read(List<V> values, VersionVector context) {
+        private Read(StateKey key, List<V> values, VersionVector context) {
+            this.key = key;
             this.values = List.copyOf(values);
             this.context = context;
         }
@@ -78,12 +80,12 @@ public final class MultiValueMap<V> {
     }
 
     private Read<V> read(String key, @Nullable Entry entry) {
-        if (entry == null) return new Read<>(List.of(), VersionVector.EMPTY);
+        if (entry == null) return new Read<>(StateKey.shared(namespace, key), List.of(), VersionVector.EMPTY);
         List<V> values = new ArrayList<>();
         for (Sibling sibling : entry.liveSiblings())
             values.add(codec.decode(
                     sibling.value().bytes().clone(), key, () -> codec.failures().nameOf(sibling.origin())));
-        return new Read<>(values, entry.context());
+        return new Read<>(StateKey.shared(namespace, key), values, entry.context());
     }
 
     /**
@@ -118,7 +120,7 @@ public final class MultiValueMap<V> {
 
     /** Sets a key, superseding exactly the siblings in {@code context}. Concurrent values remain. */
     public CompletableFuture<WriteResult> put(String key, V value, Read<V> context) {
-        return write(key, codec.encodeForStorage(key, value), context.context);
+        return write(key, codec.encodeForStorage(key, value), contextOf(key, context));
     }
 
     /**
@@ -134,7 +136,7 @@ public final class MultiValueMap<V> {
 
     /** Like {@link #put(String, Object, Duration)}, but supersedes exactly the siblings in {@code context}. */
     public CompletableFuture<WriteResult> put(String key, V value, Read<V> context, Duration timeToLive) {
-        return writeExpiring(key, value, context.context, timeToLive);
+        return writeExpiring(key, value, contextOf(key, context), timeToLive);
     }
 
     /**
@@ -154,7 +156,14 @@ public final class MultiValueMap<V> {
 
     /** Deletes exactly the siblings in {@code context}. */
     public CompletableFuture<WriteResult> remove(String key, Read<V> context) {
-        return write(key, null, context.context);
+        return write(key, null, contextOf(key, context));
+    }
+
+    /** Versions are counted across keys, so another key's context would supersede values that nobody has read. */
+    private VersionVector contextOf(String key, Read<V> read) {
+        if (!read.key.equals(StateKey.shared(namespace, key)))
+            throw new IllegalArgumentException("context must come from get(\"" + key + "\") of this map");
+        return read.context;
     }
 
     private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value, @Nullable VersionVector context) {
@@ -179,14 +188,14 @@ public final class MultiValueMap<V> {
     /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
     public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        Replica.checkKey(Objects.requireNonNull(prefix, "prefix must not be null"));
+        StateKey.checkName(Objects.requireNonNull(prefix, "prefix must not be null"));
         return listen(key -> key.startsWith(prefix), listener);
     }
 
     /** Like {@link #onChange(Consumer)}, for one key. */
     public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        return listen(Replica.checkKey(key)::equals, listener);
+        return listen(StateKey.checkName(key)::equals, listener);
     }
 
     private Subscription listen(Predicate<String> keys, Consumer<? super Change<V>> listener) {

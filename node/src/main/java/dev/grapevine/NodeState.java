@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Per-node key-value state, as in Scuttlebutt or Cassandra's endpoint state: each node writes only its own map, and
  * every node can read all maps. Reads are {@linkplain ReplicatedState local}. A node's state is deleted when it leaves; a
- * crashed node's state stays until the node is reaped. Thread-safe.
+ * crashed node's state stays until the node is reaped. The key {@code node-checks} and those that start with {@code
+ * service/} are reserved for the {@link ServiceRegistry}: they are not listed, and are illegal arguments. Thread-safe.
  * <pre>{@code
  * node.state().nodeState(Codec.STRING).put("role", "primary");
  * Optional<String> role = other.state().nodeState(Codec.STRING).get("node-1", "role");
@@ -39,16 +40,26 @@ public final class NodeState<V> {
     private final Replica replica;
     private final String viewPrefix;
     private final CheckedCodec<V> codec;
+    private final Predicate<String> isReserved;
 
-    NodeState(Replica replica, String prefix, CheckedCodec<V> codec) {
+    NodeState(Replica replica, String prefix, CheckedCodec<V> codec, Predicate<String> isReserved) {
         this.replica = replica;
         this.viewPrefix = Objects.requireNonNull(prefix, "prefix must not be null");
         if (!prefix.isEmpty()) Wire.checkName("prefix", prefix, StateKey.MAX_NAME_BYTES);
         this.codec = codec;
+        this.isReserved = isReserved;
+    }
+
+    /** Returns a view that includes the reserved keys. */
+    NodeState<V> unrestricted() {
+        return new NodeState<>(replica, viewPrefix, codec, key -> false);
     }
 
     private String stored(String key) {
-        return Replica.checkKey(viewPrefix.concat(key)); // unlike +, concat rejects null
+        String stored = StateKey.checkName(viewPrefix.concat(key)); // unlike +, concat rejects null
+        if (isReserved.test(stored))
+            throw new IllegalArgumentException("key " + stored + " is reserved for the service registry");
+        return stored;
     }
 
     /**
@@ -82,7 +93,7 @@ public final class NodeState<V> {
         String start = stored(prefix);
         Set<String> keys = new TreeSet<>();
         Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
-            if (entry.hasValue() && key.name().startsWith(start))
+            if (entry.hasValue() && key.name().startsWith(start) && !isReserved.test(key.name()))
                 keys.add(key.name().substring(viewPrefix.length()));
         });
         return keys;
@@ -175,7 +186,7 @@ public final class NodeState<V> {
 
     private Subscription listen(Predicate<StateKey> keys, Consumer<? super Change<V>> listener) {
         return replica.listen(
-                key -> !key.isShared() && keys.test(key),
+                key -> !key.isShared() && keys.test(key) && !isReserved.test(key.name()),
                 change -> CheckedCodec.skippingFailure(() -> changeOf(change.key(), change.after()))
                         .ifPresent(listener));
     }

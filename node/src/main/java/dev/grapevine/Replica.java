@@ -8,7 +8,6 @@ import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StateStore;
 import dev.grapevine.state.VersionVector;
-import dev.grapevine.wire.Wire;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +53,7 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
 
     /** Returns the keys of a namespace that have this prefix and a value, in ascending order. */
     Set<String> names(String namespace, String prefix) {
-        Objects.requireNonNull(prefix, "prefix must not be null");
+        StateKey.checkName(Objects.requireNonNull(prefix, "prefix must not be null"));
         Set<String> names = new TreeSet<>();
         Namespaces.forEachEntry(store(), namespace, (key, entry) -> {
             if (entry.hasValue() && key.name().startsWith(prefix)) names.add(key.name());
@@ -110,12 +109,6 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
     CompletableFuture<WriteResult> update(StateCommand.Update update) {
         update.check();
         return writes.add(update);
-    }
-
-    /** Returns the key, or throws {@link IllegalArgumentException} if no entry can have it. */
-    static String checkKey(String key) {
-        if (!key.isEmpty()) Wire.checkName("key", key, StateKey.MAX_NAME_BYTES);
-        return key;
     }
 
     Subscription listen(Predicate<StateKey> keys, Consumer<StateEvent.Changed> listener) {

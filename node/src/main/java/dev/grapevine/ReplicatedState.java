@@ -56,7 +56,11 @@ public final class ReplicatedState {
      * its methods take and return do not include the prefix.
      */
     public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {
-        return new NodeState<>(replica, prefix, new CheckedCodec<>(codec, "node state", replica.owner(), failures));
+        return new NodeState<>(
+                replica,
+                prefix,
+                new CheckedCodec<>(codec, "node state", replica.owner(), failures),
+                ServiceRegistry::ownsKey);
     }
 
     /** Returns the last-writer-wins map with this name. */

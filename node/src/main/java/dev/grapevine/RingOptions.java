@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.ring.RingSettings;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -39,11 +40,11 @@ public final class RingOptions {
      * Returns a copy with which the node takes part only while it has this tag, in place of any earlier one. Without the tag
      * it can still look up owners.
      *
-     * @throws IllegalArgumentException if the key is empty
+     * @throws IllegalArgumentException if no member can have this tag
      */
     public RingOptions withTag(String key, String value) {
-        if (key.isEmpty()) throw new IllegalArgumentException("tag key must not be empty");
         Objects.requireNonNull(value, "tag value must not be null");
+        RingRegistry.validateTags(Map.of(key, value));
         return new RingOptions(new RingSettings(settings.expected(), key, value));
     }
 

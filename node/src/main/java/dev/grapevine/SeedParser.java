@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * without an error.
  */
 final class SeedParser {
+    private static final int MAX_HOST_LENGTH = 254; // with a final dot; RFC 1035, §2.3.4
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_.])?");
     private static final Pattern ADDRESS_LIKE = Pattern.compile("[0-9.]+");
 
@@ -50,6 +51,7 @@ final class SeedParser {
             return "IPv6 address without brackets; expected [IPV6]:PORT";
         String host = colon < 0 ? seed : seed.substring(0, colon);
         if (colon >= 0 && !isPort(seed.substring(colon + 1))) return "expected HOST:PORT with a port from 1 to 65535";
+        if (host.length() > MAX_HOST_LENGTH) return "the host name is longer than DNS allows";
         if (!NAME.matcher(host).matches()) return "\"" + host + "\" is not a valid host name";
         if (ADDRESS_LIKE.matcher(host).matches() && Address.parse(host, 1) == null)
             return host + " is not a valid IPv4 address";

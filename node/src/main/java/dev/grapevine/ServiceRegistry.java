@@ -10,7 +10,7 @@ import dev.grapevine.state.Entry;
 import dev.grapevine.state.StateEvent.Changed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -74,7 +74,7 @@ public final class ServiceRegistry {
     private final NodeState<String> state;
     private final NodeState<String> registrations; // by id
     private final ServiceReaper reaper;
-    private final Set<String> registered = new HashSet<>(); // ids registered by this process; guarded by itself
+    private final Map<String, Ref> registered = new HashMap<>(); // this process's services by id; guarded by itself
     private boolean hasSetNodeChecks; // guarded by registered
     private final ListenerRegistry listeners;
     private final ServiceIndex index = new ServiceIndex(); // without expired services; changed under the lock of this
@@ -83,8 +83,8 @@ public final class ServiceRegistry {
         this.node = node;
         this.driver = driver;
         this.listeners = listeners;
-        this.state = node.state().nodeState(TEXT);
-        this.registrations = node.state().nodeState(PREFIX, TEXT);
+        this.state = node.state().nodeState(TEXT).unrestricted();
+        this.registrations = node.state().nodeState(PREFIX, TEXT).unrestricted();
         this.reaper = new ServiceReaper(node, driver, this);
         listeners.addCoalescing(
                 // Merging a rename would lose a name that the index may list.
@@ -98,6 +98,11 @@ public final class ServiceRegistry {
         node.onMember(this::memberChanged);
         for (Member member : node.members()) refreshAll(member.name());
         reaper.registerHandler();
+    }
+
+    /** Returns whether the registry keeps its data under this key of the node state. */
+    static boolean ownsKey(String key) {
+        return key.startsWith(PREFIX) || key.equals(NODE_CHECKS);
     }
 
     /** Schedules the removal of services restored from disk that this process does not register again. */
@@ -146,17 +151,27 @@ public final class ServiceRegistry {
         String text = finisher.apply(ServiceCodec.format(service));
         synchronized (registered) {
             CompletableFuture<WriteResult> write = registrations.put(service.id(), text);
-            registered.add(service.id());
-            return write;
+            Ref ref = new Ref(service.name(), node.name(), service.id());
+            Ref previous = registered.put(service.id(), ref);
+            return thenIndex(thenIndex(write, ref), ref.equals(previous) ? null : previous);
         }
     }
 
     /** Deregisters a service of this node. */
     public CompletableFuture<WriteResult> deregister(String id) {
         synchronized (registered) {
-            registered.remove(id);
-            return registrations.remove(id);
+            return thenIndex(registrations.remove(id), registered.remove(id));
         }
+    }
+
+    /** Updates the index ahead of {@link #serviceChanged}, so that this node reads its own writes. */
+    private CompletableFuture<WriteResult> thenIndex(CompletableFuture<WriteResult> write, @Nullable Ref ref) {
+        if (ref == null) return write;
+        return write.thenApply(result -> {
+            // That method reports an instance that is listed, but would no longer notice a removal.
+            if (refresh(ref) && !index.contains(ref)) listeners.publish(new ServiceChanged(ref.name()));
+            return result;
+        });
     }
 
     /**
@@ -191,7 +206,7 @@ public final class ServiceRegistry {
     /** Removes the services that only a previous process of this node registered. */
     private void removeStaleRegistrations() {
         synchronized (registered) {
-            for (String id : registrations.keys(node.name())) if (!registered.contains(id)) registrations.remove(id);
+            for (String id : registrations.keys(node.name())) if (!registered.containsKey(id)) registrations.remove(id);
             if (!hasSetNodeChecks && !nodeChecks(node.name()).isEmpty()) state.remove(NODE_CHECKS);
         }
     }
@@ -329,6 +344,7 @@ public final class ServiceRegistry {
         boolean isListed = service != null
                 && service.name().equals(ref.name())
                 && (service.expiry().isEmpty()
+                        || ref.owner().equals(node.name())
                         || !reaper.isExpired(
                                 service.expiry().get(),
                                 ref.owner(),

@@ -49,6 +49,13 @@ public record StateKey(String owner, String namespace, String name) implements C
         return new StateKey(owner, "", name);
     }
 
+    /** Returns the name, or throws {@link IllegalArgumentException} if no key can have it. */
+    public static String checkName(String name) {
+        check("key", name, MAX_NAME_BYTES);
+        if (!Wire.isValidUnicode(name)) throw new IllegalArgumentException("key has an unpaired surrogate: " + name);
+        return name;
+    }
+
     /** Returns a key in a collection, which any node may write. */
     public static StateKey shared(String namespace, String name) {
         return new StateKey("", namespace, name);

@@ -179,6 +179,28 @@ class ErrorRuleTest {
                     size -> node -> method(node).request(node.name(), EMPTY, Duration.ofSeconds(size))));
 
     private static final Map<String, Call> WRONG_ARGUMENTS = table(
+            entry(
+                    "key of a service",
+                    node -> node.state().nodeState(Codec.BYTES).put("service/web", EMPTY)),
+            entry(
+                    "key of the node's checks",
+                    node -> node.state().nodeState("node-", Codec.BYTES).remove("checks")),
+            entry("context of another key", node -> {
+                var map = node.state().multiValueMap("m", Codec.BYTES);
+                return map.put("a", EMPTY, map.get("b"));
+            }),
+            entry(
+                    "context of another map",
+                    node -> node.state()
+                            .multiValueMap("m", Codec.BYTES)
+                            .remove(
+                                    "a",
+                                    node.state().multiValueMap("n", Codec.BYTES).get("a"))),
+            entry("endless interval", node -> Grapevine.builder("n").probeInterval(Duration.ofSeconds(Long.MAX_VALUE))),
+            entry("long ring tag", node -> RingOptions.DEFAULT.withTag("k", text(508))),
+            entry("long host name", node -> node.join(text(255))),
+            entry("long prefix", node -> map(node).keys(text(256))),
+            entry("surrogate in a watched key", node -> map(node).onKeyChange(LONE_SURROGATE, change -> {})),
             entry("malformed seed", node -> node.join("10.0.0.9:7946", "host:port")),
             entry("empty member in forceLeave", node -> node.forceLeave("")),
             entry("long member in rtt", node -> node.rtt(node.name(), text(129))),
@@ -346,6 +368,11 @@ class ErrorRuleTest {
             for (Map<String, Call> calls : List.of(SHARED_WRITES, OWN_WRITES, COMMANDS))
                 assertAll(node, calls, fails(CLOSED));
             assertThat(outcome(() -> awaitMembers(node, SECOND))).isEqualTo(thrown(CLOSED));
+            assertThat(outcome(() -> {
+                        node.awaitMembers(members -> true, SECOND);
+                        return node;
+                    }))
+                    .isEqualTo(thrown(CLOSED));
             assertAll(node, OPENINGS, thrown(CLOSED));
             assertThat(node.ring("open").owns("k")).isFalse();
             assertThat(node.members()).isNotEmpty();

@@ -27,6 +27,39 @@ class ServicesTest {
                 .toList();
     }
 
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aNodeReadsItsOwnRegistrationsAndReportsEachOnce(SimulatedCluster cluster) {
+        ServiceRegistry services = cluster.node(0).services();
+        List<String> changed = new ArrayList<>();
+        services.onChange(changed::add);
+
+        services.register(Service.named("web").id("a")).join();
+        assertThat(services.find("web")).hasSize(1);
+        cluster.runFor(Duration.ofSeconds(1));
+        services.register(Service.named("api").id("a")).join();
+        assertThat(services.names()).containsExactly("api");
+        cluster.runFor(Duration.ofSeconds(1));
+        services.deregister("a").join();
+        assertThat(services.names()).isEmpty();
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(changed).containsExactlyInAnyOrder("web", "web", "api", "api");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void registrationsAreNotPartOfTheApplicationsNodeState(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        var state = node.state().nodeState(Codec.STRING);
+        List<String> changed = new ArrayList<>();
+        state.onChange(change -> changed.add(change.key()));
+
+        node.services().register(Service.named("web"));
+        node.services().setNodeChecks(List.of(new Check("disk", "Disk", Health.PASSING, "")));
+        state.put("services", "mine");
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(state.keys(node.name())).containsExactly("services");
+        assertThat(changed).containsExactly("services");
+    }
+
     /** So many changes at once that the registry's own listener merges them. */
     @GrapevineTest(nodes = 2, seeds = 1)
     void renamedInstancesAreListedOnlyUnderTheirLastName(SimulatedCluster cluster) {

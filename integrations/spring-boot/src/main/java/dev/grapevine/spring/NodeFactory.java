@@ -40,7 +40,7 @@ final class NodeFactory {
     }
 
     Grapevine start() {
-        Grapevine.Builder builder = Grapevine.builder(name());
+        Grapevine.Builder builder = newBuilder();
         if (!isIsolated(properties, environment)) setAddresses(builder);
         setMembership(builder);
         setTransport(builder);
@@ -52,6 +52,14 @@ final class NodeFactory {
         } catch (IllegalArgumentException e) {
             String mentioned = propertiesIn(String.valueOf(e.getMessage()));
             throw mentioned.isEmpty() ? e : new InvalidPropertyException(mentioned, e);
+        }
+    }
+
+    private Grapevine.Builder newBuilder() {
+        try {
+            return Grapevine.builder(name());
+        } catch (IllegalArgumentException e) {
+            throw new InvalidPropertyException("grapevine.name", e);
         }
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import java.time.Duration;
@@ -184,14 +183,14 @@ class DiscoveryIT {
 
     @Test
     void allMembersHaveTheDeregistrationBeforeTheWebServerDrains() {
-        AtomicReference<Set<String>> known = new AtomicReference<>();
+        AtomicReference<List<Service>> known = new AtomicReference<>();
         class WebServer implements SmartLifecycle {
             @Override
             public void start() {}
 
             @Override
             public void stop() {
-                known.set(far.state().nodeState(Codec.STRING).asMap("shop-1").keySet());
+                known.set(far.services().of("shop-1"));
             }
 
             @Override
@@ -218,7 +217,7 @@ class DiscoveryIT {
                     await().until(() -> far.services().healthy("shop").size() == 1);
                     context.getBean(Grapevine.class).awaitMembers(3);
                 });
-        assertThat(known.get()).doesNotContain("service/shop");
+        assertThat(known.get()).isEmpty();
     }
 
     @Test

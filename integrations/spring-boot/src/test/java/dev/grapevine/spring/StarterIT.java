@@ -3,7 +3,6 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Service;
@@ -57,10 +56,7 @@ class StarterIT {
                 "grapevine.name=orders-1", "grapevine.service=orders", "grapevine.data-directory=" + folder);
         orders.run(context -> {
             Grapevine node = context.getBean(Grapevine.class);
-            node.state()
-                    .nodeState(Codec.STRING)
-                    .put("service/old", "old?port=1")
-                    .get(10, TimeUnit.SECONDS);
+            node.services().register(Service.named("old").port(1)).get(10, TimeUnit.SECONDS);
             node.kill();
         });
         orders.withPropertyValues("grapevine.service=old").run(context -> {
