@@ -376,6 +376,7 @@ class RingTest {
 
     @GrapevineTest(nodes = 3, seeds = 2)
     void keysMoveWithinASecondWhileTheJoinerStillReceivesState(SimulatedCluster cluster) {
+        SlowState.limit(cluster);
         openAll(cluster);
         for (int i = 0; i < 3_000; i++)
             cluster.node(i % 3).state().lwwMap("m", Codec.BYTES).put("k" + i, new byte[1_000]);
