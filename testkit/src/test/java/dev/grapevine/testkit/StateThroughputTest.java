@@ -134,12 +134,12 @@ class StateThroughputTest {
     @GrapevineTest(nodes = 3, seeds = 1)
     void aMemberThatStaysSlowHoldsTheWriterBackForTenSeconds(SimulatedCluster cluster) {
         settle(cluster);
+        Duration start = cluster.now(); // the ten seconds count from when it last kept up, with these writes
         for (int i = 0; i < 100; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
         awaitSize(cluster, cluster.nodes(), 100);
         Link slow = Link.LAN.latency(new Latency.Constant(90_000_000));
         cluster.simulation().network().link(cluster.host(0), cluster.host(2), slow);
         cluster.simulation().network().link(cluster.host(2), cluster.host(0), slow);
-        Duration start = cluster.now();
         for (int i = 100; i < 22_000; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
         awaitSize(cluster, cluster.nodes().subList(0, 2), 22_000);
         assertThat(cluster.now().minus(start)).isBetween(ofSeconds(10), ofSeconds(11));
