@@ -5,6 +5,7 @@
   <artifactId>grapevine-bitcoin</artifactId>
   <name>Grapevine Bitcoin interop</name>
   <description>A relay node for Bitcoin's peer-to-peer protocol: wire format, state machine and BitcoinNode.</description>
+  <properties><test.jit>${test.jit.optimizing}</test.jit></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
