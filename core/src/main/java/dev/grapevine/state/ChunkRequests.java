@@ -70,6 +70,16 @@ final class ChunkRequests {
         }
     }
 
+    /**
+     * Measures the round trip by the hashes, which precede the first chunk. By chunks alone a slow link looks like a long
+     * one, and gets a second chunk in flight, which fills the pause after the first.
+     */
+    void onHashes(Address from, ContentId id) {
+        Holder holder = holders.get(from);
+        Sent sent = holder == null ? null : holder.inFlight.get(new ChunkId(id, 0));
+        if (holder != null && sent != null) holder.window.onRoundTrip(replica.nowNanos - sent.atNanos());
+    }
+
     void onChunk(Address from, Chunk chunk) {
         Holder holder = holders.get(from);
         Sent sent = holder == null ? null : holder.inFlight.remove(new ChunkId(chunk.id(), chunk.index()));
@@ -78,7 +88,7 @@ final class ChunkRequests {
         holder.lastElapsedNanos = elapsedNanos;
         // A chunk cannot be split, so on a very slow link only a pause lets the holder's probes and acks through.
         if (elapsedNanos > timeoutNanos / 2) {
-            holder.pausedUntilNanos = replica.nowNanos + Math.min(elapsedNanos / 2, timeoutNanos);
+            holder.pausedUntilNanos = replica.nowNanos + Math.min(elapsedNanos - timeoutNanos / 2, timeoutNanos);
             pauses.set(from, holder.pausedUntilNanos);
         }
         holder.window.onReply(sent.bytesAhead(), elapsedNanos);
@@ -113,9 +123,13 @@ final class ChunkRequests {
         for (Address holder : holders.keySet()) onAbsent(holder, id);
     }
 
-    /** Forgets all requests to a peer, because they or their chunks may be lost. */
+    /** Forgets all requests to a peer, because they or their chunks may be lost. What is known of its link stays. */
     void reset(Address peer) {
-        holders.remove(peer);
+        Holder holder = holders.get(peer);
+        if (holder == null) return;
+        holder.queued.clear();
+        holder.inFlight.clear();
+        holder.bytesInFlight = 0;
     }
 
     /**

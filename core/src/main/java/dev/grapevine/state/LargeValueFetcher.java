@@ -275,6 +275,7 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         if (value != null && message instanceof TransferMessage.Absent) value.isStalled = true;
         if (value != null && message instanceof TransferMessage.Chunk)
             missing.put(message.id(), new Missing(replica.nowNanos));
+        if (message instanceof TransferMessage.Hashes) requests.onHashes(from, message.id());
         if (message instanceof TransferMessage.Chunk chunk) requests.onChunk(from, chunk);
         if (message instanceof TransferMessage.Absent) requests.onAbsent(from, message.id());
         transfers.onMessage(from, message, replica.nowNanos);

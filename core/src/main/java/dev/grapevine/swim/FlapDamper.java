@@ -75,8 +75,9 @@ final class FlapDamper {
      */
     boolean tryRelease() {
         if (!quarantined) return false;
-        boolean recovered =
-                context.nowNanos >= health.degradedNanos() + holdDownNanos() && health.directAcks() >= HOLD_DOWN_ACKS;
+        // Only live members get routine probes, so nodes that are all quarantined would wait for each other's acks.
+        boolean awaitsAcks = health.directAcks() < HOLD_DOWN_ACKS && context.table.live() > 1;
+        boolean recovered = context.nowNanos >= health.degradedNanos() + holdDownNanos() && !awaitsAcks;
         boolean timedOut = context.nowNanos >= quarantinedNanos + MAX_HOLD_DOWNS * holdDownNanos();
         if (!recovered && !sawPartition() && !timedOut) return false;
         quarantined = false;

@@ -68,6 +68,15 @@ class QuarantineTest {
         assertThat(timeUntilItRefutes()).isBetween(2 * HOLD_DOWN, 2 * HOLD_DOWN + INTERVAL);
     }
 
+    @Test
+    void aNodeWithNobodyToProbeDoesNotWaitForAcks() {
+        for (int flap = 0; flap < FLAPS; flap++) pauseAndGetDeclaredFailed(INTERVAL);
+        for (int id = 1; id <= 4; id++)
+            node.receive(
+                    address(id), new Message.MemberRecord(Members.member(id).withStatus(Status.LEFT, 0)));
+        assertThat(timeUntilItRefutes()).isBetween(HOLD_DOWN, HOLD_DOWN + INTERVAL);
+    }
+
     private long timeUntilItRefutes() {
         long startNanos = node.nowNanos();
         long incarnation = node.membership.self().incarnation();

@@ -166,6 +166,15 @@ class StateThroughputTest {
         cluster.eventually("it has arrived", ofSeconds(300), () -> size(cluster.node(1)) == 1);
     }
 
+    /** With two chunks in flight, these seeds end in long quarantines. */
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {75, 202, 3188138707825158638L})
+    void aVerySlowLinkIsNotMistakenForALongOne(long seed) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(2, seed)) {
+            aLargeValueCrossesAVerySlowLink(cluster);
+        }
+    }
+
     private static SimulatedCluster start(int nodes, String network) {
         SimulatedCluster cluster = SimulatedCluster.of(nodes, 1);
         settle(cluster);
