@@ -121,7 +121,8 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
     }
 
     private void updateRing(ProtocolContext context) {
-        MemberSnapshot latest = context.snapshot();
+        // Nobody else covers this node's arc, and the cached snapshot of a newcomer may still be without any peer.
+        MemberSnapshot latest = context.freshSnapshot();
         if (latest == snapshot) return;
         String self = context.self().name();
         for (MemberSnapshot.Change change : latest.changesSince(snapshot)) {

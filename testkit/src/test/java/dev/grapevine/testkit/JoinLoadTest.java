@@ -24,6 +24,12 @@ class JoinLoadTest {
         writeDuringJoin(cluster, 1_000, 3);
     }
 
+    /** With this seed, a write is broadcast through a member that joined 40 ms earlier. */
+    @GrapevineTest(nodes = 3, seeds = 1, firstSeed = 8350040271229501151L)
+    void whenANewcomerMustForwardAWrite(SimulatedCluster cluster) {
+        writeDuringJoin(cluster, 1_000, 3);
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void whileSeveralMembersFetchLargeValues(SimulatedCluster cluster) {
         writeDuringJoin(cluster, 100_000, 3);
