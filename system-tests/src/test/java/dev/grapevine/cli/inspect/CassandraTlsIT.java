@@ -59,7 +59,8 @@ class CassandraTlsIT {
             Address plain = start(null);
             assertThat(inspect(encrypted).err()).contains("handshake failed", "--tls");
             SSLContext.setDefault(keys.context()); // as if the JVM had been started with this key store
-            assertThat(inspect(encrypted, "--tls").out()).contains("\"status\" : \"alive\"");
+            CassandraInspectorIT.Result trusted = inspect(encrypted, "--tls");
+            assertThat(trusted.out()).as(trusted.err()).contains("\"status\" : \"alive\"");
             assertThat(inspect(plain, "--tls").err()).contains("--tls");
             SSLContext.setDefault(TestKeys.in(other).context());
             assertThat(inspect(encrypted, "--tls").err()).contains("TLS handshake failed: ", "signature check failed");

@@ -28,6 +28,8 @@ record TestKeys(Path file, KeyStore store, SSLContext context) {
                         "SAN=ip:127.0.0.1",
                         "-keyalg",
                         "EC",
+                        "-groupname",
+                        "secp256r1",
                         "-storetype",
                         "PKCS12",
                         "-keystore",

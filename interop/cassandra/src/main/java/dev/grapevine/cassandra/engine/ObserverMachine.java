@@ -140,8 +140,10 @@ public final class ObserverMachine implements Machine {
         roundNanos = nowNanos + SECOND;
         for (Peer peer : peers.all()) {
             Peer.Request request = peer.request;
-            if (request != null && nowNanos >= request.deadlineNanos() && !connections.isOpening(peer.dialed))
-                onTimeout(peer, request);
+            // It is sent only after the handshake, which has a timeout of its own.
+            if (request != null && connections.isOpening(peer.dialed))
+                peer.request = request.withDeadline(roundNanos + RESPONSE_TIMEOUT_NANOS);
+            else if (request != null && nowNanos >= request.deadlineNanos()) onTimeout(peer, request);
             peer.view.expire(nowNanos);
         }
         detectFailures();

@@ -13,7 +13,11 @@ final class Peer {
     private static final long MISCONFIGURED_BACKOFF_NANOS = 300_000_000_000L;
 
     /** An outstanding request. */
-    record Request(long id, boolean isEcho, boolean isFull, Map<Address, Digest> digests, long deadlineNanos) {}
+    record Request(long id, boolean isEcho, boolean isFull, Map<Address, Digest> digests, long deadlineNanos) {
+        Request withDeadline(long nanos) {
+            return new Request(id, isEcho, isFull, digests, nanos);
+        }
+    }
 
     final Address dialed;
     Address identity; // the address that it reports for itself

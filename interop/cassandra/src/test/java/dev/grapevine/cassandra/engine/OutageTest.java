@@ -9,6 +9,7 @@ import dev.grapevine.cassandra.ObserverSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
@@ -85,6 +86,21 @@ class OutageTest {
                         view -> assertThat(view.down()).containsExactly(node(1), node(2)),
                         view -> assertThat(view.down()).containsExactly(node(0)),
                         view -> assertThat(view.down()).containsExactly(node(0)));
+    }
+
+    @Test
+    void aSlowHandshakeDoesNotUseUpTheTimeForTheResponse() {
+        start(1);
+        sim.network().link(Link.LAN.latency(new Latency.Constant(300_000_000)));
+        sim.pause(ring.getFirst());
+        Host observer = observe(0);
+        run(6);
+        sim.resume(ring.getFirst());
+        for (int i = 0; i < 50; i++) {
+            sim.runFor(Duration.ofMillis(100));
+            assertThat(snapshot(observer).views()).allMatch(view -> view.failure() == null);
+        }
+        assertThat(snapshot(observer).endpoints()).hasSize(1);
     }
 
     /** The second side's heartbeat of the dead node is higher than the first side's, but just as old. */
