@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of the values
  */
 public final class MultiValueMap<V> {
-    /** The siblings of a key together with their causal context. Pass it to a write of the same key that is based on it. */
+    /**
+     * The siblings of a key together with their causal context. Pass it to a write of the same key that is based on it. That
+     * of a key which was never written supersedes nothing, and is valid for any key.
+     */
     public static final class Read<V> {
         private final StateKey key;
         private final List<V> values;
@@ -161,7 +164,7 @@ public final class MultiValueMap<V> {
 
     /** Versions are counted across keys, so another key's context would supersede values that nobody has read. */
     private VersionVector contextOf(String key, Read<V> read) {
-        if (!read.key.equals(StateKey.shared(namespace, key)))
+        if (!read.context.equals(VersionVector.EMPTY) && !read.key.equals(StateKey.shared(namespace, key)))
             throw new IllegalArgumentException("context must come from get(\"" + key + "\") of this map");
         return read.context;
     }

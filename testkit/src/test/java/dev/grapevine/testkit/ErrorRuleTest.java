@@ -185,17 +185,6 @@ class ErrorRuleTest {
             entry(
                     "key of the node's checks",
                     node -> node.state().nodeState("node-", Codec.BYTES).remove("checks")),
-            entry("context of another key", node -> {
-                var map = node.state().multiValueMap("m", Codec.BYTES);
-                return map.put("a", EMPTY, map.get("b"));
-            }),
-            entry(
-                    "context of another map",
-                    node -> node.state()
-                            .multiValueMap("m", Codec.BYTES)
-                            .remove(
-                                    "a",
-                                    node.state().multiValueMap("n", Codec.BYTES).get("a"))),
             entry("endless interval", node -> Grapevine.builder("n").probeInterval(Duration.ofSeconds(Long.MAX_VALUE))),
             entry("long ring tag", node -> RingOptions.DEFAULT.withTag("k", text(508))),
             entry("long host name", node -> node.join(text(255))),
@@ -355,6 +344,20 @@ class ErrorRuleTest {
                 .containsOnly(ILLEGAL_ARGUMENT);
         assertThat(outcome(() -> request.respond(new byte[1024]))).isEqualTo(ACCEPTED);
         assertThat(outcome(() -> request.respond(EMPTY))).isEqualTo(fails(CONFLICT));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void theContextOfAnotherKeySupersedesNothing(SimulatedCluster cluster) {
+        var map = cluster.node(0).state().multiValueMap("m", Codec.STRING);
+        var other = cluster.node(0).state().multiValueMap("n", Codec.STRING);
+        map.put("a", "unread").join();
+        map.put("b", "later").join();
+        other.put("a", "later").join();
+
+        assertThat(outcome(() -> map.put("a", "new", map.get("b")))).isEqualTo(ILLEGAL_ARGUMENT);
+        assertThat(outcome(() -> map.remove("a", other.get("a")))).isEqualTo(ILLEGAL_ARGUMENT);
+        map.put("a", "sibling", map.get("never written")).join();
+        assertThat(map.get("a").values()).containsExactlyInAnyOrder("unread", "sibling");
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
