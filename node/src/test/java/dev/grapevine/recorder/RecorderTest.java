@@ -17,9 +17,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -173,8 +173,8 @@ class RecorderTest {
     }
 
     @Test
-    void aSlowDiskLeavesAGapAndNeverDelaysTheMachine() throws IOException {
-        ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+    void aSlowDiskLeavesAGapAndNeverDelaysTheMachine() throws Exception {
+        var waiting = new ConcurrentLinkedQueue<Runnable>();
         Consumer<Runnable> stuck = waiting::add;
         Recorder recorder =
                 Recorder.open(RecorderSettings.in(directory), "echo", "slow", 1, new Settings("", 0), stuck);
@@ -188,7 +188,7 @@ class RecorderTest {
         Thread closer = Thread.ofVirtual().start(recorder::close);
         while (waiting.isEmpty() && closer.isAlive()) Thread.onSpinWait();
         if (!waiting.isEmpty()) waiting.remove().run();
-        recorder.close();
+        closer.join();
         long number = 0;
         long missing = 0;
         for (Entry entry : read(recorder.folder())) {

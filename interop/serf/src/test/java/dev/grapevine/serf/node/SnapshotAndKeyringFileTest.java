@@ -85,9 +85,10 @@ class SnapshotAndKeyringFileTest {
 
     @Test
     void compactsALargeFile() throws Exception {
-        Path path = folder.resolve("snapshot");
+        String line = "event-clock: 1\n";
+        Path path = Files.writeString(folder.resolve("snapshot"), line.repeat((128 << 10) / line.length()));
         try (SnapshotFile file = open(path, false)) {
-            for (int i = 1; i <= 20_000; i++) file.add("event-clock: " + i);
+            file.add("event-clock: 20000"); // only one, since the flush timer may fire between two
         }
         assertThat(Files.size(path)).isLessThan(200);
         try (SnapshotFile file = open(path, false)) {
