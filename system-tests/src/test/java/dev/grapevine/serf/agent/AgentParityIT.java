@@ -92,6 +92,7 @@ class AgentParityIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void signalSettingsAreHonored(SerfProcess.Kind kind) throws Exception {
+        fixture.fork("agent");
         SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
         Path leaveConfig = Files.writeString(fixture.folder.resolve("polite.json"), "{\"leave_on_terminate\": true}");
         SerfProcess agent = fixture.joinLocal(kind, "agent", "-config-file=" + leaveConfig);
@@ -112,6 +113,7 @@ class AgentParityIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void anInterruptDoesNotWaitForARunningJoin() throws Exception {
+        fixture.fork("agent");
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName(fixture.ip(2)))) {
             SerfProcess agent = fixture.launch(OURS, "agent", "-join=" + fixture.ip(2) + ":" + silent.getLocalPort());
             agent.awaitOutput("Joining cluster", TIMEOUT);
@@ -124,6 +126,7 @@ class AgentParityIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void sigusr1LogsStatistics() throws Exception {
+        fixture.fork("agent");
         SerfProcess agent = fixture.start(OURS, "agent");
         agent.signal("USR1");
         agent.awaitOutput("agent: serf.members = 1", TIMEOUT);
@@ -163,8 +166,7 @@ class AgentParityIT {
         stays.awaitStatus("goes", "left", TIMEOUT);
         SerfProcess alone = fixture.startAt(2, kind, "goes", "-snapshot=" + snapshot);
         assertThat(alone.statuses()).containsOnlyKeys("goes");
-        alone.signal("TERM");
-        alone.awaitExit();
+        alone.close();
         SerfProcess first = fixture.startAt(2, kind, "goes", "-snapshot=" + snapshot, "-join=" + fixture.ip(1));
         first.awaitAlive(2);
         assertThat(first.run(REAL, "leave").status()).isZero();
@@ -251,6 +253,7 @@ class AgentParityIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aRotatedKeyringFileIsReadByTheOther(SerfProcess.Kind kind) throws Exception {
+        fixture.fork("first");
         Path ring = Files.writeString(fixture.folder.resolve("ring"), "[\"" + KEY1 + "\"]");
         SerfProcess first = fixture.start(kind, "first", "-keyring-file=" + ring);
         assertThat(first.run(REAL, "keys", "-install=" + KEY2).status()).isZero();
@@ -270,6 +273,7 @@ class AgentParityIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aTagsFileIsKeptAndReadByTheOther(SerfProcess.Kind kind) throws Exception {
+        fixture.fork("first");
         Path file = fixture.folder.resolve("tags.json");
         SerfProcess first = fixture.start(kind, "first", "-tags-file=" + file);
         assertThat(first.run(REAL, "tags", "-set", "role=web", "-set", "a=b").status())
@@ -311,8 +315,7 @@ class AgentParityIT {
             agent.awaitOutput("Using interface 'lo' address '127.0.0.1'", TIMEOUT);
             assertThat(agent.output()).contains("Bind addr: '127.0.0.1:" + port + "'");
             assertThat(agent.run(REAL, "members").out()).contains("127.0.0.77:7000");
-            agent.signal("TERM");
-            agent.awaitExit();
+            agent.close();
         }
     }
 

@@ -11,7 +11,10 @@ import java.util.ArrayDeque;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 
-/** Runs agents on distinct loopback addresses and stops them all at the end. */
+/**
+ * Runs agents on distinct loopback addresses and stops them all at the end. Ours share the test's JVM, since starting one
+ * each takes a second of CPU time, except those named in {@link #fork}.
+ */
 final class LoopbackAgents implements AutoCloseable {
     private static final int GOSSIP_PORT = 7946;
 
@@ -19,6 +22,7 @@ final class LoopbackAgents implements AutoCloseable {
     private final String network;
     private final ArrayDeque<SerfProcess> started = new ArrayDeque<>();
     private int lastHost;
+    private String forkedNames = "";
 
     /** Requires Serf to be installed. */
     LoopbackAgents() {
@@ -41,6 +45,11 @@ final class LoopbackAgents implements AutoCloseable {
                 // in use by another test
             }
         }
+    }
+
+    /** Gives the agents whose names match this regex a process each, so that they can be signaled, killed or measured. */
+    void fork(String names) {
+        forkedNames = names;
     }
 
     /** Returns the address of the n-th agent, counting from 1. */
@@ -79,8 +88,10 @@ final class LoopbackAgents implements AutoCloseable {
     }
 
     private SerfProcess launchAt(int host, SerfProcess.Kind kind, String name, String... flags) throws IOException {
-        SerfProcess process =
-                SerfProcess.start(kind, name, ip(host), Ports.free(), folder.resolve(name + ".log"), flags);
+        Path log = folder.resolve(name + ".log");
+        SerfProcess process = kind == SerfProcess.Kind.REAL || name.matches(forkedNames)
+                ? SerfProcess.start(kind, name, ip(host), Ports.free(), log, flags)
+                : SerfProcess.startThread(name, ip(host), Ports.free(), log, flags);
         started.add(process);
         return process;
     }

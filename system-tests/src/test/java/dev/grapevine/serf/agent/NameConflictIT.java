@@ -45,6 +45,7 @@ class NameConflictIT {
     @ParameterizedTest(name = "rightful holder {0}")
     @EnumSource
     void ourSecondHolderWaitsForTheNameAndGetsIt(SerfProcess.Kind holder) throws Exception {
+        fixture.fork("name");
         List<SerfProcess> all = voters(holder);
         String before = addressOf(all.get(0), "name");
         SerfProcess second = fixture.joinLocalAt(4, OURS, "name");

@@ -77,6 +77,7 @@ class SerfComparisonIT {
         System.err.println("measuring " + kind);
         double launch = launchAll(kind);
         try (LoopbackAgents fixture = new LoopbackAgents()) {
+            fixture.fork(".*");
             List<SerfProcess> cluster = new ArrayList<>();
             double[] starts = new double[agents];
             for (int i = 0; i < agents; i++) {
@@ -124,6 +125,7 @@ class SerfComparisonIT {
     /** Starts all agents but the seed at once, and returns the time until full membership. */
     private double launchAll(SerfProcess.Kind kind) throws Exception {
         try (LoopbackAgents fixture = new LoopbackAgents()) {
+            fixture.fork(".*");
             List<SerfProcess> cluster = new ArrayList<>(List.of(fixture.start(kind, "node0")));
             long begin = System.nanoTime();
             for (int i = 1; i < agents; i++) cluster.add(fixture.launch(kind, "node" + i, "-join=" + fixture.ip(1)));

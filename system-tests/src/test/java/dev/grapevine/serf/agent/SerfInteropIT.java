@@ -143,6 +143,7 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aKilledAgentFailsReturnsAndLeaves(SerfProcess.Kind kind) throws Exception {
+        fixture.fork("victim");
         SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
         SerfProcess third = fixture.joinLocal(kind, "third");
         SerfProcess victim = fixture.joinLocal(kind, "victim");
@@ -239,6 +240,7 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aSnapshotOfEitherIsReadByTheOther(SerfProcess.Kind kind) throws Exception {
+        fixture.fork("goes");
         Path snapshot = fixture.folder.resolve("snapshot");
         SerfProcess stays = fixture.start(REAL, "stays");
         SerfProcess first = fixture.start(other(kind), "goes", "-snapshot=" + snapshot, "-join=" + fixture.ip(1));
@@ -277,6 +279,7 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void anAgentThatRestartsBeforeItIsReportedDeadHasItsNewTags(SerfProcess.Kind kind) throws Exception {
+        fixture.fork("victim");
         SerfProcess watcher = fixture.start(other(kind), "watcher");
         SerfProcess third = fixture.start(kind, "third", "-join=" + fixture.ip(1));
         SerfProcess victim = fixture.start(kind, "victim", "-tag=run=1", "-join=" + fixture.ip(1));
@@ -295,6 +298,7 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void signalsEndAnAgentWithTheSameCodes(SerfProcess.Kind kind) throws Exception {
+        fixture.fork("agent");
         SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
         Path config = Files.writeString(fixture.folder.resolve("c.json"), "{\"tags\": {\"a\": \"1\"}}");
         SerfProcess agent = fixture.joinLocal(kind, "agent", "-config-file=" + config);
@@ -320,6 +324,7 @@ class SerfInteropIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void handlersGetTheSameEnvironmentAndInputFromBoth() throws Exception {
+        fixture.fork(".*");
         List<String> outputs = new ArrayList<>();
         for (SerfProcess.Kind kind : SerfProcess.Kind.values()) {
             Path out = fixture.folder.resolve(kind + ".out");
@@ -350,6 +355,7 @@ class SerfInteropIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void aPausedAgentReturnsAfterItWasReportedDead() throws Exception {
+        fixture.fork("ours");
         SerfProcess real = fixture.start(REAL, "real", "-profile=local");
         SerfProcess ours = fixture.joinLocal(OURS, "ours");
         SerfProcess other = fixture.joinLocal(OURS, "other");

@@ -89,13 +89,24 @@ final class SerfProcess implements AutoCloseable {
             throws IOException {
         List<String> command = new ArrayList<>(prefix);
         command.addAll(program(kind));
-        command.addAll(List.of("agent", "-node=" + name, "-bind=" + ip, "-rpc-addr=" + rpc));
-        command.addAll(List.of(flags));
+        command.add("agent");
+        command.addAll(agentFlags(name, ip, rpc, flags));
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
         return new SerfProcess(name, kind, rpc, log, process);
+    }
+
+    /** Starts our agent in this JVM. */
+    static SerfProcess startThread(String name, String ip, int rpcPort, Path log, String... flags) throws IOException {
+        String rpc = "127.0.0.1:" + rpcPort;
+        return new SerfProcess(name, Kind.OURS, rpc, log, new AgentThread(agentFlags(name, ip, rpc, flags), log));
+    }
+
+    private static List<String> agentFlags(String name, String ip, String rpc, String... flags) {
+        return Stream.concat(Stream.of("-node=" + name, "-bind=" + ip, "-rpc-addr=" + rpc), Stream.of(flags))
+                .toList();
     }
 
     long pid() {
@@ -215,7 +226,7 @@ final class SerfProcess implements AutoCloseable {
 
     /** Sends SIGKILL. */
     void kill() throws InterruptedException {
-        process.destroyForcibly();
+        process.toHandle().destroyForcibly();
         process.waitFor();
     }
 

@@ -2,7 +2,6 @@ package dev.grapevine.serf.agent;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.internal.GoDuration;
-import dev.grapevine.runtime.Signals;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -13,6 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** {@code serf agent}: runs an agent until it leaves, fails or is stopped. */
@@ -53,12 +53,13 @@ final class AgentCommand implements AutoCloseable {
         timer.setRemoveOnCancelPolicy(true);
     }
 
-    static int run(Invocation call) {
+    /** Runs the agent. {@code onSignal} installs the handler of a signal such as INT. */
+    static int run(Invocation call, BiConsumer<String, Runnable> onSignal) {
         Ui ui = Ui.agent(call.out());
         AgentConfig config = configuration(call, ui);
         if (config == null) return Invocation.FAILURE;
         try (AgentCommand command = new AgentCommand(call, config, ui)) {
-            return command.run();
+            return command.run(onSignal);
         } catch (UserError e) {
             ui.error(e.reason());
             return Invocation.FAILURE;
@@ -92,10 +93,10 @@ final class AgentCommand implements AutoCloseable {
     }
 
     @SuppressWarnings("try") // some resources are only opened in order to be closed
-    private int run() throws UserError {
+    private int run(BiConsumer<String, Runnable> onSignal) throws UserError {
         // Install the signal handlers first. A signal during startup takes effect afterwards.
         for (Trigger trigger : List.of(Trigger.INT, Trigger.TERM, Trigger.HUP))
-            Signals.on(trigger.name(), () -> {
+            onSignal.accept(trigger.name(), () -> {
                 triggers.add(trigger);
                 if (trigger != Trigger.HUP) stopRequested.complete(null);
             });
@@ -109,7 +110,7 @@ final class AgentCommand implements AutoCloseable {
                     RpcServer rpc = rpc(agent)) {
                 scripts.start(agent);
                 ui.output("Starting Serf agent RPC...");
-                Signals.on("USR1", () -> logStats(agent));
+                onSignal.accept("USR1", () -> logStats(agent));
                 try (MdnsDiscovery discovery = MdnsDiscovery.start(config, agent)) {
                     printBanner(prepared, agent);
                     join(agent);

@@ -1,6 +1,7 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.internal.Version;
+import dev.grapevine.runtime.Signals;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
 import dev.grapevine.serf.types.Bytes;
@@ -170,7 +171,7 @@ record ClientCommand(String name, String synopsis, String help) {
     int run(Invocation call) {
         try {
             return switch (name) {
-                case "agent" -> AgentCommand.run(call);
+                case "agent" -> AgentCommand.run(call, Signals::on);
                 case "event" -> event(call);
                 case "force-leave" -> forceLeave(call);
                 case "info" -> info(call);
