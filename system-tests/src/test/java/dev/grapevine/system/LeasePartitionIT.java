@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -75,12 +74,8 @@ class LeasePartitionIT {
 
     private static ChildProcess start(TestNetwork network, int host) throws IOException {
         List<String> command = new ArrayList<>(network.on(host));
+        command.addAll(MemberJvm.command(64));
         command.addAll(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "@../.mvn/c1.options",
-                "-Xmx64m",
-                "-cp",
-                System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                 LeaseHolderMain.class.getName(),
                 "member-" + host,
                 network.address(host),

@@ -2,11 +2,11 @@ package dev.grapevine.bitcoin.node;
 
 import static dev.grapevine.system.Conditions.within;
 
+import dev.grapevine.system.PeerCache;
 import dev.grapevine.system.Ports;
 import dev.grapevine.system.Prerequisites;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
@@ -14,18 +14,17 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A third-party Bitcoin implementation, installed into {@code target} by its package manager and stopped with the test.
+ * A third-party Bitcoin implementation, installed by its package manager and stopped with the test.
  */
 final class RealPeer implements AutoCloseable {
     private static final Path ROOT = Path.of("target", "peers").toAbsolutePath();
@@ -43,45 +42,25 @@ final class RealPeer implements AutoCloseable {
         this.process = process;
     }
 
-    /** Copies a peer's files from the test resources, and installs it unless {@code artifact} exists. */
-    private static Path install(String name, String artifact, List<String> files, String... command) {
-        Path folder = ROOT.resolve(name);
+    /** Installs a peer from its files in the test resources. */
+    private static Path install(String name, String script, String... files) {
+        Map<String, String> contents = new HashMap<>();
         try {
-            Files.createDirectories(folder);
             for (String file : files)
-                try (InputStream in = RealPeer.class.getResourceAsStream("/peers/" + name + "/" + file)) {
-                    Files.copy(
-                            Objects.requireNonNull(in, file),
-                            folder.resolve(file),
-                            StandardCopyOption.REPLACE_EXISTING);
-                }
-            if (Files.exists(folder.resolve(artifact))) return folder;
-            Path log = folder.resolve("install.log");
-            List<String> nice = new ArrayList<>(List.of("nice")); // other tests are running, in real time
-            nice.addAll(List.of(command));
-            Process install = new ProcessBuilder(nice)
-                    .directory(folder.toFile())
-                    .redirectErrorStream(true)
-                    .redirectOutput(log.toFile())
-                    .start();
-            if (!install.waitFor(15, TimeUnit.MINUTES) || install.exitValue() != 0) {
-                install.destroyForcibly();
-                throw new IllegalStateException("cannot install " + name + ":\n" + Files.readString(log));
-            }
-            return folder;
+                contents.put(file, Files.readString(Path.of("src/test/resources/peers", name, file)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
         }
+        return PeerCache.install(name, contents, script);
     }
 
     private static Process start(Path folder, Map<String, String> environment, List<String> command) {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(folder.toFile())
-                .redirectError(folder.resolve("errors.log").toFile());
+                .redirectError(ROOT.resolve(folder.getFileName() + ".log").toFile());
         builder.environment().putAll(environment);
         try {
+            Files.createDirectories(ROOT);
             return builder.start();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -91,14 +70,7 @@ final class RealPeer implements AutoCloseable {
     static Path installBcoin() {
         Prerequisites.requireProgram("npm", "Debian packages nodejs and npm");
         return install(
-                "bcoin",
-                "node_modules/bcoin/bin/node",
-                List.of("package.json", "loopback-only.js"),
-                "npm",
-                "install",
-                "--ignore-scripts",
-                "--no-audit",
-                "--no-fund");
+                "bcoin", "npm install --ignore-scripts --no-audit --no-fund", "package.json", "loopback-only.js");
     }
 
     /** Starts a bcoin node that connects only to {@code peerPort}, unless that is 0. */
@@ -117,7 +89,7 @@ final class RealPeer implements AutoCloseable {
                         "node_modules/bcoin/bin/node",
                         "--network=regtest",
                         "--memory=true",
-                        "--prefix=" + folder.resolve("data" + port),
+                        "--prefix=" + ROOT.resolve("data" + port),
                         "--workers=false",
                         "--listen=true",
                         "--host=127.0.0.1",
@@ -138,7 +110,7 @@ final class RealPeer implements AutoCloseable {
         Path folder = installBtcd();
         int port = Ports.free();
         int rpc = Ports.free();
-        Path data = folder.resolve("data" + port);
+        Path data = ROOT.resolve("data" + port);
         Process process = start(
                 folder,
                 Map.of(),
@@ -163,26 +135,11 @@ final class RealPeer implements AutoCloseable {
     static Path installBtcd() {
         return install(
                 "btcd",
-                "btcd",
-                List.of(),
-                "sh",
-                "-c",
                 "go mod init peer; go get github.com/btcsuite/btcd@v0.26.2 && go build github.com/btcsuite/btcd");
     }
 
     static Path installBitcoinj() {
-        Path maven = Path.of("..", "scripts", "maven").toAbsolutePath().normalize();
-        return install(
-                "bitcoinj",
-                "lib",
-                List.of("pom.xml", "WalletPeer.java"),
-                maven.toString(),
-                "-q",
-                "-B",
-                "-f",
-                "pom.xml",
-                "dependency:copy-dependencies",
-                "-DoutputDirectory=lib");
+        return install("bitcoinj", PeerCache.COPY_DEPENDENCIES, "pom.xml", "WalletPeer.java");
     }
 
     /** Starts a bitcoinj wallet that connects to {@code peerPort}; see {@code WalletPeer.java}. */

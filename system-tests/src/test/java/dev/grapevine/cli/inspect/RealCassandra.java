@@ -3,6 +3,7 @@ package dev.grapevine.cli.inspect;
 import static dev.grapevine.system.Conditions.within;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.system.PeerCache;
 import dev.grapevine.system.Ports;
 import dev.grapevine.system.Prerequisites;
 import java.io.ByteArrayOutputStream;
@@ -332,12 +333,8 @@ final class RealCassandra implements AutoCloseable {
     }
 
     /** Returns the jar directory of a version, downloading it with Maven on first use. */
-    private static Path jars(String version) throws IOException, InterruptedException {
-        Path home = Path.of("target", "cassandra-" + version).toAbsolutePath();
-        Path complete = home.resolve("complete");
-        if (Files.exists(complete)) return home.resolve("lib");
-        Files.createDirectories(home);
-        Files.writeString(home.resolve("pom.xml"), """
+    private static Path jars(String version) {
+        String pom = """
             <project>
               <modelVersion>4.0.0</modelVersion>
               <groupId>dev.grapevine</groupId><artifactId>cassandra-node</artifactId><version>1</version>
@@ -345,21 +342,9 @@ final class RealCassandra implements AutoCloseable {
                 <dependency><groupId>org.apache.cassandra</groupId><artifactId>cassandra-all</artifactId><version>%s</version></dependency>
               </dependencies>
             </project>
-            """.formatted(version));
-        Process maven = new ProcessBuilder(
-                        Path.of("..", "scripts", "maven").toString(),
-                        "-B",
-                        "-q",
-                        "-f",
-                        home.resolve("pom.xml").toString(),
-                        "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy-dependencies",
-                        "-DoutputDirectory=" + home.resolve("lib"))
-                .redirectErrorStream(true)
-                .redirectOutput(home.resolve("log").toFile())
-                .start();
-        if (maven.waitFor() != 0) throw new IOException("Maven failed:\n" + Files.readString(home.resolve("log")));
-        Files.createFile(complete);
-        return home.resolve("lib");
+            """.formatted(version);
+        return PeerCache.install("cassandra", Map.of("pom.xml", pom), PeerCache.COPY_DEPENDENCIES)
+                .resolve("lib");
     }
 
     /** Cassandra runs on Java 11 to 21, and 5.0.9 best on 17. */

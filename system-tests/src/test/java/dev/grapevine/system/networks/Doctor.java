@@ -2,7 +2,7 @@ package dev.grapevine.system.networks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.cli.Main;
+import dev.grapevine.system.Distribution;
 import java.io.IOException;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
@@ -14,10 +14,11 @@ final class Doctor {
 
     /** Examines a member. Returns each problem as {@code CHECK: CAUSE}, or as {@code PEER: CAUSE} if it is a peer's. */
     static List<String> problems(RealCluster cluster, int host) throws IOException, InterruptedException {
-        List<String> command = cluster.java(RealCluster.OUTSIDE);
-        command.addAll(List.of(Main.class.getName(), "doctor", cluster.address(host), "--json"));
+        List<String> command = cluster.on(RealCluster.OUTSIDE);
+        command.addAll(Distribution.command("doctor", cluster.address(host), "--json"));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
         builder.environment().put("GRAPEVINE_KEY", MemberMain.KEY);
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         Process process = builder.start();
         try {
             JsonNode checks =

@@ -4,6 +4,7 @@ import static dev.grapevine.system.networks.MemberMain.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.system.Conditions;
+import dev.grapevine.system.MemberJvm;
 import dev.grapevine.system.Prerequisites;
 import dev.grapevine.system.TestNetwork;
 import java.io.IOException;
@@ -108,7 +109,8 @@ final class RealCluster implements AutoCloseable {
 
     /** Starts a process, which need not belong to this cluster. */
     MemberProcess launch(int host, String name, String seeds) throws IOException {
-        List<String> command = java(host);
+        List<String> command = on(host);
+        command.addAll(MemberJvm.command(128));
         command.addAll(options.apply(host));
         command.addAll(List.of(
                 "-Dorg.slf4j.simpleLogger.log.dev.grapevine.Grapevine=info",
@@ -120,16 +122,10 @@ final class RealCluster implements AutoCloseable {
         return started.getLast();
     }
 
-    /** Returns a mutable command line that starts a JVM on a host. */
-    List<String> java(int host) throws IOException {
+    /** Returns the mutable prefix of a command line that runs on a host. */
+    List<String> on(int host) throws IOException {
         List<String> command = new ArrayList<>(network.on(host));
         command.addAll(launcher);
-        command.addAll(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "@../.mvn/c1.options",
-                "-Xmx128m",
-                "-cp",
-                System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))));
         return command;
     }
 
