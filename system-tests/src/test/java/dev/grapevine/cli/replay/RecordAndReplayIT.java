@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -163,6 +164,7 @@ class RecordAndReplayIT {
         Path copy = copyOfNode0("changed-byte");
         Path file = SegmentEditor.files(copy).getFirst();
         byte[] original = Files.readAllBytes(file);
+        TreeSet<Integer> recordStarts = new TreeSet<>(SegmentEditor.recordOffsets(original));
         for (int offset = 0; offset < original.length; offset += original.length / 120) {
             byte[] corrupted = original.clone();
             corrupted[offset] ^= (byte) (1 << offset % 8);
@@ -176,7 +178,7 @@ class RecordAndReplayIT {
                         if (corruptOffset < 8) return;
                         int reportedOffset =
                                 Integer.parseInt(error.getMessage().replaceAll(".*at byte (\\d+).*", "$1"));
-                        assertThat(corruptOffset).isBetween(reportedOffset, reportedOffset + 70_000);
+                        assertThat(reportedOffset).isEqualTo(recordStarts.floor(corruptOffset));
                     });
         }
     }
