@@ -208,8 +208,8 @@ public final class Agent implements AutoCloseable, AgentControl {
 
     @Override
     public ClusterKeyring keyring() {
-        if (initial.getBoolean("http.open") && initial.getString("http.token").isEmpty())
-            throw new HttpException(403, "keys are not served with http.open = true: set http.token");
+        if (keyring.isEncrypted() && initial.getString("http.token").isEmpty())
+            throw new HttpException(403, "keyring operations need a token: set http.token on the agent");
         return keyring;
     }
 

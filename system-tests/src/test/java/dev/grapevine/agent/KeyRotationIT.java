@@ -2,7 +2,9 @@ package dev.grapevine.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.agent.http.Json;
 import dev.grapevine.agent.keyring.Key;
 import dev.grapevine.cli.Main;
 import java.io.IOException;
@@ -35,6 +37,7 @@ class KeyRotationIT {
 
     @BeforeEach
     void writeKey() throws IOException {
+        Files.writeString(directory.resolve("token"), TestAgents.TOKEN);
         newFile = Files.writeString(directory.resolve("new.key"), NEW.base64() + "\n")
                 .toString();
     }
@@ -42,13 +45,20 @@ class KeyRotationIT {
     private Agent start(String name, String keys) {
         return agents.startReady(
                 name,
-                Map.of("key", keys, "data-directory", directory.resolve(name).toString()));
+                Map.of(
+                        "key",
+                        keys,
+                        "http.token",
+                        TestAgents.TOKEN,
+                        "data-directory",
+                        directory.resolve(name).toString()));
     }
 
-    private static String keyring(int exitCode, Agent agent, String... arguments) {
+    private String keyring(int exitCode, Agent agent, String... arguments) {
         List<String> line = new ArrayList<>(List.of("keyring"));
         line.addAll(List.of(arguments));
         line.add("--http=" + agent.httpAddress());
+        line.add("--token-file=" + directory.resolve("token"));
         StringWriter text = new StringWriter();
         PrintWriter writer = new PrintWriter(text, true);
         assertThat(Main.run(writer, writer, line.toArray(String[]::new)))
@@ -113,10 +123,27 @@ class KeyRotationIT {
 
     @Test
     void keysAreNotHandledWithoutProtection() {
-        assertThat(keyring(1, agents.startReady("a", Map.of("key", OLD.base64(), "http.open", true)), "list"))
+        assertThat(keyring(1, agents.startReady("a", Map.of("key", OLD.base64())), "list"))
                 .contains("http.token");
         Agent lenient = agents.start("b", Map.of("key", OLD.base64(), "encryption-mode", "prefer"));
         assertThat(keyring(1, lenient, "list")).contains("encryption-mode = require");
         assertThat(keyring(2, lenient, "install", NEW.base64())).contains("into a file");
+    }
+
+    @Test
+    void anAgentRevealsOnlyItsOwnKeysAndNoneToPeers() throws Exception {
+        Agent a = start("a", OLD.base64());
+        start("b", OLD.base64() + "," + NEW.base64());
+        a.node().awaitMembers(2);
+        assertThat(agents.get(a, "/v1/operator/keyring").body())
+                .contains(OLD.base64(), NEW.fingerprint())
+                .doesNotContain(NEW.base64());
+
+        var method = a.node().rpc().method("grapevine/keyring", Codec.BYTES, Codec.BYTES);
+        byte[] list = Json.write(Map.of("operation", "LIST", "key", ""));
+        assertThat(method.request("b", list, TestAgents.TIMEOUT).join().value())
+                .asString()
+                .contains(OLD.fingerprint())
+                .doesNotContain(OLD.base64(), NEW.base64());
     }
 }

@@ -15,8 +15,10 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -30,9 +32,13 @@ import org.xbill.DNS.SimpleResolver;
 final class TestAgents implements AfterEachCallback {
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+    /** The requests to an agent with this {@code http.token} carry it. */
+    static final String TOKEN = "test-token";
+
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final List<Agent> agents = new ArrayList<>();
+    private final Set<Agent> withToken = new HashSet<>();
 
     /** Returns the settings of an agent on ephemeral ports, which joins the oldest running one. */
     Map<String, Object> options(String name) {
@@ -53,7 +59,9 @@ final class TestAgents implements AfterEachCallback {
     }
 
     Agent start(Supplier<Settings> loader) {
-        Agent agent = Agent.start(loader.get(), loader);
+        Settings settings = loader.get();
+        Agent agent = Agent.start(settings, loader);
+        if (settings.getString("http.token").equals(TOKEN)) withToken.add(agent);
         agents.add(agent);
         return agent;
     }
@@ -77,6 +85,7 @@ final class TestAgents implements AfterEachCallback {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(agent.httpAddress() + path))
                 .timeout(TIMEOUT)
                 .method(method, BodyPublishers.ofString(body));
+        if (withToken.contains(agent)) request.header("X-Consul-Token", TOKEN);
         if (headers.length > 0) request.headers(headers);
         return http.send(request.build(), BodyHandlers.ofString());
     }

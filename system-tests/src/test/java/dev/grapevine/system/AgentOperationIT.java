@@ -25,12 +25,14 @@ class AgentOperationIT {
         ProcessBuilder builder = new ProcessBuilder(args);
         builder.command().addFirst(Prerequisites.condaProgram("consul"));
         builder.environment().put("CONSUL_HTTP_ADDR", address);
+        builder.environment().put("CONSUL_HTTP_TOKEN", "secret");
         return ChildProcess.run(0, builder);
     }
 
     @Test
     void consulsCliRotatesKeysReloadsAndStopsTheAgent() throws Exception {
-        Path config = Files.writeString(directory.resolve("agent.conf"), "log.format = json\nprofile = local");
+        Path config = Files.writeString(
+                directory.resolve("agent.conf"), "log.format = json\nprofile = local\nhttp.token = secret");
         Path keys = Files.writeString(directory.resolve("keys"), OLD_KEY + "\n" + NEW_KEY + "\n");
         try (AgentProcess agent =
                 new AgentProcess(Distribution.process(), "a", List.of("--config=" + config, "--key-file=" + keys))) {
@@ -43,10 +45,10 @@ class AgentOperationIT {
             agent.process.awaitOutput("^\\{\"time\":\"[^\"]+Z\",\"level\":\"INFO\".*installed the key");
             assertThat(agent.process.output()).doesNotContain(OLD_KEY, NEW_KEY);
 
-            Files.writeString(config, "profile = wan\nservices = [{Name = web}]");
+            Files.writeString(config, "profile = wan\nservices = [{Name = web}]\nhttp.token = secret");
             consul(address, "reload");
             agent.process.awaitOutput("^\\S+Z INFO .*restart the agent to change profile$");
-            assertThat(agent.get("/v1/agent/services")).contains("web");
+            assertThat(agent.get("/v1/agent/services?token=secret")).contains("web");
 
             assertThat(consul(address, "leave")).contains("Graceful leave complete");
             assertThat(agent.process.awaitExit(Duration.ofMinutes(1))).isZero();

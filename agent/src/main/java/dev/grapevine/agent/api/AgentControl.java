@@ -16,7 +16,7 @@ public interface AgentControl {
     /** Leaves the cluster, and stops the agent. */
     void close();
 
-    /** @throws dev.grapevine.agent.http.HttpException if the HTTP API is too exposed to handle keys */
+    /** @throws dev.grapevine.agent.http.HttpException if the HTTP API has no token */
     ClusterKeyring keyring();
 
     /** Returns the address and port of the DNS server; empty if there is none. */

@@ -64,16 +64,20 @@ final class OperatorEndpoints {
         boolean force = request.flag("force");
         ClusterKeyring.Report report = switch (request.method()) {
             case "GET" -> keyring.list();
-            case "POST" -> keyring.install(key(request), force);
-            case "PUT" -> keyring.use(key(request), force);
-            case "DELETE" -> keyring.remove(key(request), force);
+            case "POST" -> keyring.install(parse(key(request)), force);
+            case "PUT" -> keyring.use(fingerprint(key(request)), force);
+            case "DELETE" -> keyring.remove(fingerprint(key(request)), force);
             default -> throw new HttpException(405, "method not allowed: use GET, POST, PUT or DELETE");
         };
         Map<String, Integer> installed = new TreeMap<>();
         Map<String, Integer> primary = new TreeMap<>();
-        for (List<Key> keys : report.keys().values()) {
-            for (Key key : keys) installed.merge(key.base64(), 1, Integer::sum);
-            primary.merge(keys.getFirst().base64(), 1, Integer::sum);
+        // "consul keyring -list" shows the keys themselves.
+        boolean reveals = request.method().equals("GET") && request.isLocal() && !request.flag("fingerprints");
+        for (List<String> fingerprints : report.keys().values()) {
+            List<String> keys =
+                    reveals ? fingerprints.stream().map(keyring::reveal).toList() : fingerprints;
+            for (String key : keys) installed.merge(key, 1, Integer::sum);
+            primary.merge(keys.getFirst(), 1, Integer::sum);
         }
         Map<String, String> messages = new TreeMap<>(report.warnings());
         messages.putAll(report.errors());
@@ -81,10 +85,17 @@ final class OperatorEndpoints {
         return Consul.json(List.of(new Pool(false, catalog.datacenter(), "", messages, installed, primary, members)));
     }
 
-    private static Key key(Request request) throws IOException {
+    private static String key(Request request) throws IOException {
+        return Objects.requireNonNullElse(request.json(KeyRequest.class).key(), "");
+    }
+
+    private static String fingerprint(String key) {
+        return Key.isFingerprint(key) ? key : parse(key).fingerprint();
+    }
+
+    private static Key parse(String key) {
         try {
-            return Key.parse(
-                    Objects.requireNonNullElse(request.json(KeyRequest.class).key(), ""));
+            return Key.parse(key);
         } catch (IllegalArgumentException e) {
             throw new HttpException(400, String.valueOf(e.getMessage()));
         }

@@ -1,6 +1,7 @@
 package dev.grapevine.agent.health;
 
 import dev.grapevine.Service.Health;
+import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.core.Address;
 import java.io.IOException;
@@ -138,7 +139,9 @@ final class HttpCheck {
         } else if (Fields.isSet(spec.body()) && !method.equals("GET"))
             request.method(method, BodyPublishers.ofString(String.valueOf(spec.body())));
         else if (!method.equals("GET")) request.method(method, BodyPublishers.noBody());
-        headers.remove("Content-Length"); // the client computes it
+        headers.remove("Content-Length"); // the client frames the body, so that no part of it can pass for a request
+        headers.remove("Transfer-Encoding");
+        headers.put(AuthFilter.CHECK_HEADER, List.of("1"));
         headers.forEach((name, values) -> Json.orEmpty(values).forEach(value -> request.header(name, value)));
         return request.build();
     }

@@ -57,6 +57,7 @@ public final class ApiServer implements AutoCloseable {
 
     private final ExecutorService requestThreads = Executors.newVirtualThreadPerTaskExecutor();
     private final Timeouts timeouts;
+    private final int connectionsPerClient;
     private final Javalin javalin;
     private final String address;
 
@@ -95,6 +96,7 @@ public final class ApiServer implements AutoCloseable {
             Timeouts timeouts)
             throws IOException {
         this.timeouts = timeouts;
+        this.connectionsPerClient = connectionsPerClient;
         ServerSocketChannel channel = ServerSocketChannel.open();
         try {
             channel.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address, ACCEPT_BACKLOG);
@@ -103,7 +105,6 @@ public final class ApiServer implements AutoCloseable {
                     + Address.of(bound.getAddress().getAddress(), bound.getPort());
             this.javalin = Javalin.start(config -> {
                 configureServer(config, channel, tls);
-                config.routes.before(new ConnectionLimit(connectionsPerClient)::check);
                 configureRoutes(config, auth, routes);
             });
         } catch (IOException | RuntimeException e) {
@@ -146,6 +147,7 @@ public final class ApiServer implements AutoCloseable {
             connector = new ServerConnector(server, ssl, factory);
         }
         connector.setIdleTimeout(timeouts.idle().toMillis());
+        if (connectionsPerClient > 0) connector.addEventListener(new ConnectionLimit(connectionsPerClient));
         server.addBean(new NetworkConnectionLimit(MAX_CONNECTIONS, connector));
         server.addBean(new RequestTimeout(connector, timeouts.request()));
         try {

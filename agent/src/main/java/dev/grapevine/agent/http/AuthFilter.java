@@ -17,6 +17,12 @@ import org.jspecify.annotations.Nullable;
  * this host, which defeats DNS rebinding. Cross-site browser requests (CSRF) are always rejected.
  */
 public final class AuthFilter {
+    /**
+     * Marks the requests of health checks. Any member can choose a check's URL, any checked service can redirect it, and
+     * the whole cluster reads its output, so it must not have the rights of a local program (SSRF).
+     */
+    public static final String CHECK_HEADER = "X-Grapevine-Health-Check";
+
     private final @Nullable String token;
     private final @Nullable String readToken;
     private final Set<String> hostNames;
@@ -70,6 +76,8 @@ public final class AuthFilter {
      * @throws HttpException 401 or 403 if it is not allowed
      */
     void check(Context context) {
+        if (context.header(CHECK_HEADER) != null && !context.path().equals("/v1/status/leader"))
+            throw new HttpException(403, "of an agent's API, a health check may request only /v1/status/leader");
         if (token != null) {
             if (!presents(context, token) && !serveAnonymously(context)) checkReader(context);
         } else {

@@ -1,57 +1,57 @@
 package dev.grapevine.agent.http;
 
-import io.javalin.http.Context;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
-import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.server.internal.HttpConnection;
+import org.eclipse.jetty.util.Callback;
 
 /**
  * Limits the connections of each client address, so that one client cannot use up the memory and connections of all.
- * A connection counts from its first request until it is closed. Consul calls this {@code http_max_conns_per_client}.
+ * A connection counts from when it is accepted. Consul calls this {@code http_max_conns_per_client}.
  */
-final class ConnectionLimit {
+final class ConnectionLimit implements Connection.Listener {
     private final int limit;
-    private final Map<String, Set<Connection>> admitted = new HashMap<>(); // by address; guarded by this
+    private final Map<Connection, InetAddress> admitted = new HashMap<>(); // guarded by this, like the counts
+    private final Map<InetAddress, Integer> counts = new HashMap<>();
 
-    /** @param limit 0 for none */
     ConnectionLimit(int limit) {
         this.limit = limit;
     }
 
-    /** @throws HttpException 429 if the request's connection exceeds the limit, which then is closed */
-    void check(Context context) {
-        Connection connection = ServletContextRequest.getServletContextRequest(context.req())
-                .getConnectionMetaData()
-                .getConnection();
-        String address = context.req().getRemoteAddr();
-        if (limit == 0 || admit(address, connection)) return;
-        context.header("Connection", "close");
-        throw new HttpException(
-                429,
-                address + " has too many concurrent connections: close some, or raise http.max-connections-per-client ("
-                        + limit + ")");
+    @Override
+    public void onOpened(Connection connection) {
+        // With TLS, there is a second connection inside the socket's.
+        if (!(connection.getEndPoint() instanceof SocketChannelEndPoint socket)
+                || !(socket.getRemoteSocketAddress() instanceof InetSocketAddress client)
+                || admit(client.getAddress(), connection)) return;
+        if (connection instanceof HttpConnection) socket.write(Callback.from(() -> socket.close()), rejection(client));
+        else socket.close();
     }
 
-    private synchronized boolean admit(String address, Connection connection) {
-        Set<Connection> connections = admitted.computeIfAbsent(address, key -> new HashSet<>());
-        if (connections.contains(connection)) return true;
-        if (connections.size() >= limit) return false;
-        connections.add(connection);
-        connection.addEventListener(new Connection.Listener() {
-            @Override
-            public void onClosed(Connection closed) {
-                release(address, closed);
-            }
-        });
-        if (!connection.getEndPoint().isOpen()) release(address, connection); // closed before the listener was added
+    private ByteBuffer rejection(InetSocketAddress client) {
+        String body = client.getHostString()
+                + " has too many concurrent connections: close some, or raise http.max-connections-per-client (" + limit
+                + ")\n";
+        return StandardCharsets.US_ASCII.encode("HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\n"
+                + "Content-Type: text/plain\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
+    }
+
+    private synchronized boolean admit(InetAddress client, Connection connection) {
+        if (counts.getOrDefault(client, 0) >= limit || !connection.getEndPoint().isOpen()) return false;
+        counts.merge(client, 1, Integer::sum);
+        admitted.put(connection, client);
         return true;
     }
 
-    private synchronized void release(String address, Connection connection) {
-        Set<Connection> connections = admitted.get(address);
-        if (connections != null && connections.remove(connection) && connections.isEmpty()) admitted.remove(address);
+    @Override
+    public synchronized void onClosed(Connection connection) {
+        InetAddress client = admitted.remove(connection);
+        if (client != null && counts.merge(client, -1, Integer::sum) == 0) counts.remove(client);
     }
 }

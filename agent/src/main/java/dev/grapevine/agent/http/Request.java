@@ -2,6 +2,7 @@ package dev.grapevine.agent.http;
 
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -43,6 +44,15 @@ public final class Request {
 
     public String method() {
         return context.req().getMethod();
+    }
+
+    /** Returns whether the client has connected from a loopback address. */
+    public boolean isLocal() {
+        return ServletContextRequest.getServletContextRequest(context.req())
+                                .getConnectionMetaData()
+                                .getRemoteSocketAddress()
+                        instanceof InetSocketAddress client
+                && client.getAddress().isLoopbackAddress();
     }
 
     /** Returns the decoded value of the route's {@code <parameter>}, which may be empty and may contain slashes. */

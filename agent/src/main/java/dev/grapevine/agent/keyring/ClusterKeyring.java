@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rotates keys on all agents by RPC. Each step first checks that the step before it is complete everywhere, so that no
- * order of commands can split the cluster.
+ * order of commands can split the cluster. Keys are named by their fingerprints: only a new one is sent, and none is returned.
  */
 public final class ClusterKeyring {
     private static final String HANDLER = "grapevine/keyring";
@@ -47,13 +47,15 @@ public final class ClusterKeyring {
     /**
      * The keys of all members.
      *
-     * @param keys of each agent that responded, the primary one first
+     * @param keys the fingerprints of each agent that responded, the primary one first
      * @param errors why a member that has not left is missing from {@code keys}
      * @param warnings what else an operator should know about a member
      */
     public record Report(
-            SortedMap<String, List<Key>> keys, SortedMap<String, String> errors, SortedMap<String, String> warnings) {
-        private List<String> agents(Predicate<List<Key>> test) {
+            SortedMap<String, List<String>> keys,
+            SortedMap<String, String> errors,
+            SortedMap<String, String> warnings) {
+        private List<String> agents(Predicate<List<String>> test) {
             return keys.keySet().stream()
                     .filter(name -> test.test(keys.get(name)))
                     .toList();
@@ -80,15 +82,30 @@ public final class ClusterKeyring {
             switch (request.operation()) {
                 case LIST -> {}
                 case INSTALL -> local.install(Key.parse(request.key()));
-                case USE -> local.use(Key.parse(request.key()));
-                case REMOVE -> local.remove(Key.parse(request.key()));
+                case USE ->
+                    local.use(local.find(request.key())
+                            .orElseThrow(() -> new IllegalArgumentException("the key is not installed")));
+                case REMOVE -> {
+                    Key key = local.find(request.key()).orElse(null);
+                    if (key != null) local.remove(key);
+                }
             }
-            return new Reply(local.keys().stream().map(Key::base64).toList(), local.isPersistent(), null);
+            return new Reply(local.keys().stream().map(Key::fingerprint).toList(), local.isPersistent(), null);
         } catch (IOException e) {
             return new Reply(List.of(), false, "cannot store its keys: " + e);
         } catch (IllegalArgumentException e) {
             return new Reply(List.of(), false, e.getMessage());
         }
+    }
+
+    /** Returns whether this agent has a key and accepts nothing but packets that are encrypted with one. */
+    public boolean isEncrypted() {
+        return isEncrypted;
+    }
+
+    /** Returns the key with this fingerprint in Base64 if this agent has it, and otherwise the fingerprint. */
+    public String reveal(String fingerprint) {
+        return local.find(fingerprint).map(Key::base64).orElse(fingerprint);
     }
 
     /** @throws HttpException if this agent does not encrypt all traffic */
@@ -103,31 +120,32 @@ public final class ClusterKeyring {
      * @throws HttpException if the step is refused or incomplete
      */
     public Report install(Key key, boolean force) {
+        requireAll(list(), force, "nothing was changed");
         return requireAll(send(Operation.INSTALL, key.base64()), force, "the key is not installed on all members");
     }
 
-    /** Makes an installed key the primary one; see {@link #install}. */
-    public Report use(Key key, boolean force) {
+    /** Makes the key with this fingerprint the primary one; see {@link #install}. */
+    public Report use(String key, boolean force) {
         List<String> lacking = requireAll(list(), force, "nothing was changed").agents(keys -> !keys.contains(key));
         if (!lacking.isEmpty())
             throw new HttpException(409, "install the key first: it is missing on " + names(lacking));
-        return requireAll(send(Operation.USE, key.base64()), force, "not all members use the key");
+        return requireAll(send(Operation.USE, key), force, "not all members use the key");
     }
 
     /** Removes a key that no agent uses as its primary one; see {@link #install}. */
-    public Report remove(Key key, boolean force) {
+    public Report remove(String key, boolean force) {
         Report before = requireAll(list(), force, "nothing was changed");
         List<String> using = before.agents(keys -> keys.getFirst().equals(key));
         if (!using.isEmpty())
             throw new HttpException(409, "use another key first: this is the primary key of " + names(using));
-        for (Key primary :
+        for (String primary :
                 before.keys().values().stream().map(List::getFirst).distinct().toList()) {
             List<String> lacking = before.agents(keys -> !keys.contains(primary));
             if (!lacking.isEmpty())
                 throw new HttpException(
                         409, "install the primary key " + primary + " first: it is missing on " + names(lacking));
         }
-        return requireAll(send(Operation.REMOVE, key.base64()), force, "the key is not removed from all members");
+        return requireAll(send(Operation.REMOVE, key), force, "the key is not removed from all members");
     }
 
     private static Report requireAll(Report report, boolean force, String consequence) {
@@ -166,7 +184,8 @@ public final class ClusterKeyring {
     private static void add(String member, CompletableFuture<Reply> pending, Report report) {
         try {
             Reply reply = pending.join();
-            List<Key> keys = Json.orEmpty(reply.keys()).stream().map(Key::parse).toList();
+            List<String> keys = Json.orEmpty(reply.keys());
+            if (!keys.stream().allMatch(Key::isFingerprint)) throw new IllegalArgumentException("not a fingerprint");
             if (keys.isEmpty()) report.errors().put(member, Objects.requireNonNullElse(reply.error(), "has no key"));
             else report.keys().put(member, keys);
             if (!keys.isEmpty() && !reply.persistent())

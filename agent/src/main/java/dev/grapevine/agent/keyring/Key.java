@@ -27,6 +27,11 @@ public final class Key {
                         "key must be 32 bytes in Base64; generate one with \"grapevine keygen\"")));
     }
 
+    /** Returns whether this has the form of a {@link #fingerprint}. */
+    public static boolean isFingerprint(String text) {
+        return text.matches("[0-9a-f]{8}");
+    }
+
     public String base64() {
         return base64;
     }

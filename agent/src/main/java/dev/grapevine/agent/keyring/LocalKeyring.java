@@ -13,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,12 +91,20 @@ public final class LocalKeyring {
             });
     }
 
+    synchronized Optional<Key> find(String fingerprint) {
+        return keys.stream()
+                .filter(key -> key.fingerprint().equals(fingerprint))
+                .findFirst();
+    }
+
     boolean isPersistent() {
         return file != null;
     }
 
     synchronized void install(Key key) throws IOException {
         if (keys.contains(key)) return;
+        if (find(key.fingerprint()).isPresent())
+            throw new IllegalArgumentException("another key has this fingerprint: generate a new one");
         List<Key> changed = new ArrayList<>(keys);
         changed.add(key);
         checkSize(changed);

@@ -98,4 +98,18 @@ class ClientConnectionsIT {
             assertThat(head(socket)).startsWith("HTTP/1.1 200");
         }
     }
+
+    @Test
+    void connectionsThatSendNothingCountToo() throws Exception {
+        try (ApiServer server = start(1, ApiServer.Timeouts.DEFAULT);
+                Socket one = connect(server);
+                Socket other = connect(server)) {
+            await().atMost(TIMEOUT)
+                    .until(() -> one.getInputStream().available()
+                                    + other.getInputStream().available()
+                            > 0);
+            Socket excess = one.getInputStream().available() > 0 ? one : other;
+            assertThat(excess.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 429");
+        }
+    }
 }

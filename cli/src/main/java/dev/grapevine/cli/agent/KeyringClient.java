@@ -1,7 +1,6 @@
 package dev.grapevine.cli.agent;
 
 import dev.grapevine.agent.http.Json;
-import dev.grapevine.agent.keyring.Key;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
@@ -14,10 +13,13 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Calls an agent's {@code /v1/operator/keyring}. */
@@ -28,23 +30,25 @@ final class KeyringClient {
     @Option(
             names = "--http",
             paramLabel = "ADDRESS:PORT",
-            description = "An agent's HTTP address or https:// URL (default: ${DEFAULT-VALUE}). Its token is read from "
-                    + TOKEN_VARIABLE + ".")
+            description = "An agent's HTTP address or https:// URL (default: ${DEFAULT-VALUE}).")
     private String address = "127.0.0.1:8500";
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "A file with the agent's http.token (default: the variable " + TOKEN_VARIABLE + ").")
+    private @Nullable Path tokenFile;
 
     private record KeyUse(String fingerprint, int installed, int primary) {}
 
     private record Result(int members, List<KeyUse> keys, Map<String, String> messages) {}
 
-    /** The agent's response. The maps count members by key. */
+    /** The agent's response. The maps count members by fingerprint. */
     record Pool(
             Map<String, Integer> keys, Map<String, Integer> primaryKeys, Map<String, String> messages, int numNodes) {
         int print(Output output) {
             List<KeyUse> uses = keys.entrySet().stream()
-                    .map(key -> new KeyUse(
-                            Key.parse(key.getKey()).fingerprint(),
-                            key.getValue(),
-                            primaryKeys.getOrDefault(key.getKey(), 0)))
+                    .map(key -> new KeyUse(key.getKey(), key.getValue(), primaryKeys.getOrDefault(key.getKey(), 0)))
                     .sorted(Comparator.comparingInt(KeyUse::primary).reversed())
                     .toList();
             List<List<String>> rows = uses.stream()
@@ -60,15 +64,17 @@ final class KeyringClient {
     }
 
     Pool list(Output output) throws IOException, InterruptedException {
-        return send(request("", output).GET());
+        return send(request("?fingerprints", output).GET());
     }
 
-    Pool change(String method, Key key, boolean force, Output output) throws IOException, InterruptedException {
+    Pool change(String method, String key, boolean force, Output output) throws IOException, InterruptedException {
         return send(request(force ? "?force" : "", output)
-                .method(method, BodyPublishers.ofByteArray(Json.write(Map.of("Key", key.base64())))));
+                .method(method, BodyPublishers.ofByteArray(Json.write(Map.of("Key", key)))));
     }
 
     private HttpRequest.Builder request(String query, Output output) {
+        if (tokenFile != null && !Files.isReadable(tokenFile))
+            throw output.usageError("cannot read --token-file " + tokenFile);
         try {
             String base = (address.contains("://") ? address : "http://" + address).replaceFirst("/$", "");
             return HttpRequest.newBuilder(URI.create(base + "/v1/operator/keyring" + query))
@@ -79,7 +85,10 @@ final class KeyringClient {
     }
 
     private Pool send(HttpRequest.Builder request) throws IOException, InterruptedException {
-        String token = System.getenv().getOrDefault(TOKEN_VARIABLE, "").strip();
+        String token = (tokenFile == null
+                        ? System.getenv().getOrDefault(TOKEN_VARIABLE, "")
+                        : Files.readString(tokenFile))
+                .strip();
         if (!token.isEmpty()) request.header("X-Consul-Token", token);
         try (HttpClient http = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)

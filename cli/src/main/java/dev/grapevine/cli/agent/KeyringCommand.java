@@ -79,19 +79,19 @@ public final class KeyringCommand {
             return client.change(method, key(), force, output).print(output);
         }
 
-        private Key key() throws IOException, InterruptedException {
-            if (key.matches("[0-9a-f]{8}") && !Files.exists(Path.of(key)))
-                return client.list(output).keys().keySet().stream()
-                        .map(Key::parse)
-                        .filter(installed -> installed.fingerprint().equals(key))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                output.usageError("no agent has the key " + key + ": see grapevine keyring list"));
+        private String key() throws IOException, InterruptedException {
+            if (Key.isFingerprint(key) && !Files.exists(Path.of(key))) {
+                if (this instanceof Install)
+                    throw output.usageError("install needs the key's file, not its fingerprint");
+                if (client.list(output).keys().containsKey(key)) return key;
+                throw output.usageError("no agent has the key " + key + ": see grapevine keyring list");
+            }
             if (key.matches("[0-9a-fA-F]{64}|[\\w+/]{43}="))
                 throw output.usageError("put the key into a file: other users can see arguments");
             List<byte[]> keys = new KeyOptions(Path.of(key)).load(output);
             if (keys.size() > 1) throw output.usageError(key + " has " + keys.size() + " keys: give a file with one");
-            return Key.parse(Base64.getEncoder().encodeToString(keys.getFirst()));
+            Key parsed = Key.parse(Base64.getEncoder().encodeToString(keys.getFirst()));
+            return this instanceof Install ? parsed.base64() : parsed.fingerprint();
         }
     }
 

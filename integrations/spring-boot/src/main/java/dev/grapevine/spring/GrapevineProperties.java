@@ -93,4 +93,10 @@ public record GrapevineProperties(
         boolean disableInspection,
         @Nullable Path record,
         @Nullable DataSize recordMaxBytes,
-        boolean joinInTests) {}
+        boolean joinInTests) {
+    /** Leaves out the other properties, among them the key. */
+    @Override
+    public String toString() {
+        return "GrapevineProperties[name=" + name + ", cluster=" + cluster + ", bind=" + bind + "]";
+    }
+}

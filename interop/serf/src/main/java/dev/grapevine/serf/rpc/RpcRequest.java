@@ -18,7 +18,12 @@ public sealed interface RpcRequest {
     record Handshake(@Signed long version) implements RpcRequest {}
 
     /** Sends the shared secret. */
-    record Auth(String authKey) implements RpcRequest {}
+    record Auth(String authKey) implements RpcRequest {
+        @Override
+        public String toString() {
+            return "Auth";
+        }
+    }
 
     /** Sends a user event; {@code coalesce} lets receivers keep only the latest one with that name. */
     record Event(String name, @Nullable Bytes payload, boolean coalesce) implements RpcRequest {}
