@@ -2,6 +2,7 @@ package dev.grapevine.bench;
 
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -31,14 +32,15 @@ public class EnvelopeBenchmark {
     @Param({"20", "1200"})
     int bodyBytes;
 
-    private Envelope envelope = new Envelope("", null, 0);
+    private Envelope envelope = new Envelope("", null, ProcessSecret.simulated(0));
     private final ByteBuffer outgoing = ByteBuffer.allocate(1500);
     private ByteBuffer received = ByteBuffer.allocate(0);
     private byte[] content = new byte[0];
 
     @Setup
     public void encodeOnce() {
-        envelope = new Envelope("bench", encrypted ? EncryptionKeys.of(new byte[32]) : null, 42);
+        envelope =
+                new Envelope("bench", encrypted ? EncryptionKeys.of(new byte[32]) : null, ProcessSecret.simulated(42));
         content = new byte[bodyBytes];
         send();
         received = ByteBuffer.wrap(java.util.Arrays.copyOf(outgoing.array(), outgoing.position()));

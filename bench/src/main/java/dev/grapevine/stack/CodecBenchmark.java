@@ -17,6 +17,7 @@ import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.ProcessSecret;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -54,8 +55,9 @@ public class CodecBenchmark {
     private final ByteBuffer outgoing = ByteBuffer.allocate(PACKET_BYTES);
     private final ByteBuffer encodedPing = encoded(ping);
     private final ByteBuffer encodedAlive = encoded(alive);
-    private final Envelope plaintext = new Envelope("bench", null, 1);
-    private final Envelope encrypted = new Envelope("bench", EncryptionKeys.of(new byte[32]), 1);
+    private final Envelope plaintext = new Envelope("bench", null, ProcessSecret.simulated(1));
+    private final Envelope encrypted =
+            new Envelope("bench", EncryptionKeys.of(new byte[32]), ProcessSecret.simulated(1));
     private final Effects effects = new Effects();
     private NodeMachine node = node();
     private ByteBuffer pingPacket = ByteBuffer.allocate(0);
@@ -77,7 +79,7 @@ public class CodecBenchmark {
                         self.address(),
                         Tags.NONE,
                         null,
-                        1,
+                        ProcessSecret.simulated(1),
                         membership,
                         new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                         List.of(),

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param address the advertised address
  * @param tags metadata that all members receive
  * @param keys null for plaintext
- * @param secret 64 secret random bits, new for every start
+ * @param secret see {@link dev.grapevine.wire.ProcessSecret}
  * @param knownPeers members of an earlier run, tried like seeds
  */
 public record NodeSettings(
@@ -29,7 +29,7 @@ public record NodeSettings(
         Address address,
         Tags tags,
         @Nullable EncryptionKeys keys,
-        long secret,
+        byte[] secret,
         MembershipSettings membership,
         RumorSettings rumors,
         List<KnownPeer> knownPeers,

@@ -229,7 +229,7 @@ final class ProtocolDispatcher {
                 TreeBroadcast.NUMBER,
                 TreeBroadcast.Message.class,
                 TreeBroadcast.Broadcast.class,
-                body -> TreeBroadcast.Message.decode(body, this::decode),
+                body -> TreeBroadcast.Message.decode(body, this::decodeBroadcast),
                 new TreeBroadcast(
                         2 * stateSettings.gossipBytesPerSecond(), // a relay sends several copies
                         settings.keys() == null || settings.transport().encryption() != EncryptionMode.REQUIRE));
@@ -301,6 +301,13 @@ final class ProtocolDispatcher {
         Runner<?, ?> runner = find(number);
         if (runner == null) throw new MalformedPacketException(Reason.BAD_VALUE, body.position());
         return runner.decoder.apply(body);
+    }
+
+    /** A broadcast passes for a message from its origin, so it must not carry those of other protocols, such as RPC. */
+    private Encodable decodeBroadcast(int number, ByteBuffer body) {
+        if (number != state.number && number != topics.number)
+            throw new MalformedPacketException(Reason.BAD_VALUE, body.position());
+        return decode(number, body);
     }
 
     /** Converts byte counts by wire type into a map by protocol name. */

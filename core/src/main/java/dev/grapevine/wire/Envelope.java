@@ -91,9 +91,9 @@ public final class Envelope {
      *
      * @param cluster the cluster's name
      * @param keys null for plaintext
-     * @param secret 64 random bits, new for every process
+     * @param secret see {@link ProcessSecret}
      */
-    public Envelope(String cluster, @Nullable EncryptionKeys keys, long secret) {
+    public Envelope(String cluster, @Nullable EncryptionKeys keys, byte[] secret) {
         this.clusterHash = Hash.sha256().digest(cluster.getBytes(StandardCharsets.UTF_8));
         this.clusterTag = ByteBuffer.wrap(clusterHash).getShort();
         this.keys = keys;
@@ -263,11 +263,6 @@ public final class Envelope {
         return packet.get(packet.position() + 3) & 0xFF;
     }
 
-    /** Returns a 64-bit id of the encrypted packet at {@code start}. */
-    public long packetId(ByteBuffer packet, int start) {
-        return Hash.join(packet.getLong(start + SALT_OFFSET), packet.getLong(start + COUNTER_OFFSET + 2));
-    }
-
     /** Returns the body of a plaintext or unbound packet. */
     public ByteBuffer body(ByteBuffer packet) {
         return body(packet, 0);
@@ -364,25 +359,23 @@ public final class Envelope {
 
     // ---- stream hello
 
-    /**
-     * Returns the first message of either side of a connection: a packet prefix, a value, and the key ids.
-     *
-     * @param value the server's nonce, or the name tag that the client asks for
-     */
-    public byte[] hello(long value) {
-        List<Integer> ids = keyIds();
-        ByteBuffer hello = ByteBuffer.allocate(HELLO_HEADER_BYTES + 8 + ids.size());
-        hello.put((byte) (VERSION | (keys == null ? 0 : ENCRYPTED_FLAG) | Binding.STREAM.ordinal()))
-                .putShort(clusterTag);
-        hello.putLong(value);
-        for (int id : ids) hello.put((byte) id);
-        return hello.array();
+    /** Writes the first three bytes of a hello, which let the peer tell a mismatch of version, cluster or encryption. */
+    public void writeHelloHeader(Fields hello) {
+        hello.u8(helloFlags());
+        hello.i16(clusterTag);
     }
 
-    /** Reads the value of a hello. The key ids remain in the buffer. */
-    public long readHello(ByteBuffer hello) {
+    /** Checks and skips what {@link #writeHelloHeader} writes. */
+    public void readHelloHeader(ByteBuffer hello) {
         checkHeader(hello);
-        return Wire.i64(hello.position(hello.position() + HELLO_HEADER_BYTES));
+        // 0.1.0 did not set the handshake flag, and did not authenticate its hellos.
+        if (hello.get(hello.position()) != helloFlags())
+            throw new MalformedPacketException(Reason.UNKNOWN_VERSION, hello.position());
+        hello.position(hello.position() + HELLO_HEADER_BYTES);
+    }
+
+    private int helloFlags() {
+        return VERSION | (keys == null ? 0 : ENCRYPTED_FLAG | HANDSHAKE_FLAG) | Binding.STREAM.ordinal();
     }
 
     // ---- sending and receiving

@@ -55,7 +55,7 @@ public final class Hash {
     }
 
     /** Returns a new SHA-256 digest. */
-    static MessageDigest sha256() {
+    public static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

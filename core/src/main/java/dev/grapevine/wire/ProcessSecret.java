@@ -3,8 +3,9 @@ package dev.grapevine.wire;
 import java.nio.ByteBuffer;
 import java.security.DigestException;
 import java.security.MessageDigest;
+import java.util.random.RandomGenerator;
 
-/** Derives unpredictable values from 64 secret random bits, by SHA-256 over the secret, a purpose and arguments. */
+/** Derives unpredictable values from 256 secret random bits, by SHA-256 over the secret, a purpose and arguments. */
 public final class ProcessSecret {
     /** Provides domain separation: equal arguments give different values for different purposes. */
     public enum Purpose {
@@ -22,16 +23,30 @@ public final class ProcessSecret {
 
     private final MessageDigest sha = Hash.sha256();
     private final byte[] digest = new byte[32];
-    private final ByteBuffer input = ByteBuffer.allocate(33);
+    private final ByteBuffer input;
 
-    /** Creates the secret from bits that are random and new for every process. */
-    public ProcessSecret(long bits) {
-        input.putLong(bits);
+    /** @param secret from {@link #generate}, new for every process */
+    public ProcessSecret(byte[] secret) {
+        input = ByteBuffer.allocate(secret.length + 1 + 3 * Long.BYTES)
+                .put(secret)
+                .mark();
+    }
+
+    /** Draws a secret of 256 bits from a cryptographically secure generator. */
+    public static byte[] generate(RandomGenerator random) {
+        byte[] secret = new byte[32];
+        random.nextBytes(secret);
+        return secret;
+    }
+
+    /** Returns a guessable secret for a simulation or a test. */
+    public static byte[] simulated(long seed) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(seed).array();
     }
 
     /** Derives the value for this purpose and these arguments. */
     public long derive(Purpose purpose, long first, long second, long third) {
-        input.position(8)
+        input.reset()
                 .put((byte) purpose.ordinal())
                 .putLong(first)
                 .putLong(second)

@@ -29,6 +29,7 @@ import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.ProcessSecret;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -272,7 +273,7 @@ class EntryCodecTest {
                 V4,
                 Tags.of(Map.of("k", "v")),
                 EncryptionKeys.of(key),
-                77,
+                ProcessSecret.simulated(77),
                 MembershipSettings.of(Profile.WAN),
                 new RumorSettings(5, 2, GossipMode.PULL, true),
                 List.of(new KnownPeer("peer", V6)),

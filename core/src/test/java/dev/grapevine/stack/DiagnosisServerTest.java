@@ -11,6 +11,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.transport.engine.StreamSession;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,7 @@ class DiagnosisServerTest {
     private static final long STREAM = -1;
 
     private final NodeMachine node = new NodeMachine(NodeNet.settings(0, null), random(1));
-    private final Envelope envelope = new Envelope("c", null, 1);
+    private final Envelope envelope = new Envelope("c", null, ProcessSecret.simulated(1));
 
     private List<Effect> handle(Input input) {
         Effects effects = new Effects();
@@ -40,10 +41,10 @@ class DiagnosisServerTest {
 
     /** Requests checks of the ports from 1 on, and returns the addresses to which the node then connects. */
     private List<Address> requestOverTcp(int ports) {
-        StreamSession session = new StreamSession(envelope);
+        StreamSession session = new StreamSession(envelope, 1, 0);
         handle(new Input.StreamAccepted(STREAM, CLIENT));
         handle(new Input.StreamBytes(STREAM, session.clientHello(0)));
-        session.onServerHello(ByteBuffer.wrap(envelope.hello(0)));
+
         List<Address> probed = new ArrayList<>();
         for (int port = 1; port <= ports; port++)
             for (Effect effect :

@@ -35,6 +35,7 @@ import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.ProcessSecret;
 import dev.grapevine.wire.Wire;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
@@ -305,7 +306,7 @@ class ExtremeValuesTest {
     }
 
     private static byte[] packet(int type, @Nullable Object message) {
-        Envelope envelope = new Envelope("c", null, 7);
+        Envelope envelope = new Envelope("c", null, ProcessSecret.simulated(7));
         ByteBuffer packet =
                 ByteBuffer.allocate(4096 + (message instanceof Encodable encodable ? encodable.sizeBytes() : 0));
         envelope.beginPacket(packet);

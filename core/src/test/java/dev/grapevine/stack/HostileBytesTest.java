@@ -21,6 +21,7 @@ import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Binding;
 import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -68,7 +69,7 @@ class HostileBytesTest {
     }
 
     private static byte[] packet(@Nullable EncryptionKeys keys, long salt, Message... messages) {
-        Envelope envelope = new Envelope("c", keys, salt);
+        Envelope envelope = new Envelope("c", keys, ProcessSecret.simulated(salt));
         ByteBuffer packet = ByteBuffer.allocate(4096);
         envelope.beginPacket(packet);
         for (Message message : messages) TestPackets.typed(message).encode(packet);
@@ -173,7 +174,7 @@ class HostileBytesTest {
     void mutatedMessagesWithAValidChecksumNeverThrow(long seed) {
         RandomGenerator random = random(seed);
         NodeMachine node = nodeWithMembers(null);
-        Envelope envelope = new Envelope("c", null, 1);
+        Envelope envelope = new Envelope("c", null, ProcessSecret.simulated(1));
         byte[][] packets = samplePackets(null, random);
         long now = 1;
         int runs = TestRuns.size(30_000, 250_000);
@@ -202,7 +203,7 @@ class HostileBytesTest {
     void oneMalformedMessageInvalidatesItsWholePacket() {
         NodeMachine node = nodeWithMembers(null);
         byte[] twoMessages = packet(null, 1, new Message.MemberRecord(member(99)), new Message.Nack(1));
-        Envelope envelope = new Envelope("c", null, 1);
+        Envelope envelope = new Envelope("c", null, ProcessSecret.simulated(1));
         ByteBuffer truncated = ByteBuffer.allocate(100);
         envelope.beginPacket(truncated);
         truncated.put(
@@ -220,7 +221,7 @@ class HostileBytesTest {
     @Test
     void messagesOfANewerVersionAreSkippedAndTheRestIsRead() {
         NodeMachine node = nodeWithMembers(null);
-        Envelope envelope = new Envelope("c", null, 1);
+        Envelope envelope = new Envelope("c", null, ProcessSecret.simulated(1));
         ByteBuffer packet = ByteBuffer.allocate(200);
         envelope.beginPacket(packet);
         packet.put((byte) 200).put((byte) 3).put(new byte[] {1, 2, 3});

@@ -19,6 +19,7 @@ import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.engine.FrameDecoder;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -85,7 +86,7 @@ class NodeNet {
                 address,
                 Tags.NONE,
                 keys,
-                secret,
+                ProcessSecret.simulated(secret),
                 membership,
                 new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                 List.of(),

@@ -14,6 +14,7 @@ import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
@@ -59,7 +60,7 @@ class PacketFuzzTest {
                 RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
                         .create(1));
         handle(node, new Input.Tick(), 0);
-        Envelope envelope = new Envelope("fuzz", null, 2);
+        Envelope envelope = new Envelope("fuzz", null, ProcessSecret.simulated(2));
         ByteBuffer packet = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes() + body.length);
         packet.putInt(envelope.overheadBytes() + body.length);
         envelope.beginPacket(packet);

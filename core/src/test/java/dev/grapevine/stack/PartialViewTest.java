@@ -17,6 +17,7 @@ import dev.grapevine.swim.Message;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.ProcessSecret;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ class PartialViewTest {
 
     /** Passes a peer's message to the node and returns the node's HyParView messages to that peer. */
     private List<HyParView.Message> receive(int from, Message message) {
-        Envelope envelope = new Envelope("c", null, 1);
+        Envelope envelope = new Envelope("c", null, ProcessSecret.simulated(1));
         if (message instanceof Message.Join) TestHandshake.validate(node, envelope, address(from), effects);
         ByteBuffer packet = ByteBuffer.allocate(2048);
         envelope.beginPacket(packet);

@@ -7,6 +7,7 @@ import dev.grapevine.transport.engine.StreamSession;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Hash;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 
 /** Parts of packets, for tests that play a peer. */
@@ -24,6 +25,6 @@ final class TestPackets {
 
     /** Returns the first frame of a plaintext client. */
     static ByteBuffer clientHello(String cluster) {
-        return new StreamSession(new Envelope(cluster, null, 1)).clientHello(0);
+        return new StreamSession(new Envelope(cluster, null, ProcessSecret.simulated(1)), 1, 0).clientHello(0);
     }
 }

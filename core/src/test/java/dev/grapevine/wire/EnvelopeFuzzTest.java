@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 class EnvelopeFuzzTest {
     @FuzzTest(maxDuration = "1m")
     void packetIsRejectedOrCanonical(byte[] packet) {
-        Envelope plaintext = new Envelope("fuzz", null, 1);
+        Envelope plaintext = new Envelope("fuzz", null, ProcessSecret.simulated(1));
         ByteBuffer body = decode(plaintext, packet);
         if (body != null) {
             ByteBuffer encoded = ByteBuffer.allocate(packet.length);
@@ -21,7 +21,13 @@ class EnvelopeFuzzTest {
             plaintext.finishPacket(encoded, 0, binding, plaintext.hasHandshake(ByteBuffer.wrap(packet)), 0, -1);
             if (!encoded.flip().equals(ByteBuffer.wrap(packet))) throw new AssertionError("two packets with one body");
         }
-        if (decode(new Envelope("fuzz", EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]), 1), packet) != null
+        if (decode(
+                                new Envelope(
+                                        "fuzz",
+                                        EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]),
+                                        ProcessSecret.simulated(1)),
+                                packet)
+                        != null
                 && packet.length < 34) throw new AssertionError("accepted a packet too short to be encrypted");
     }
 

@@ -26,7 +26,7 @@ class EnvelopeTest {
     }
 
     private static Envelope envelope(boolean encrypted) {
-        return new Envelope("c", encrypted ? EncryptionKeys.of(OLD_KEY) : null, 42);
+        return new Envelope("c", encrypted ? EncryptionKeys.of(OLD_KEY) : null, ProcessSecret.simulated(42));
     }
 
     private static byte[] pack(Envelope envelope, String body, int offset) {
@@ -109,9 +109,15 @@ class EnvelopeTest {
         byte[] encrypted = pack(envelope(true), "x");
         assertRejects(envelope(false), encrypted, Reason.ENCRYPTION_MISMATCH);
         assertRejects(envelope(true), plaintext, Reason.ENCRYPTION_MISMATCH);
-        assertRejects(new Envelope("d", null, 1), plaintext, Reason.OTHER_CLUSTER);
-        assertRejects(new Envelope("d", EncryptionKeys.of(OLD_KEY), 1), encrypted, Reason.OTHER_CLUSTER);
-        assertRejects(new Envelope("c", EncryptionKeys.of(NEW_KEY), 1), encrypted, Reason.UNKNOWN_KEY);
+        assertRejects(new Envelope("d", null, ProcessSecret.simulated(1)), plaintext, Reason.OTHER_CLUSTER);
+        assertRejects(
+                new Envelope("d", EncryptionKeys.of(OLD_KEY), ProcessSecret.simulated(1)),
+                encrypted,
+                Reason.OTHER_CLUSTER);
+        assertRejects(
+                new Envelope("c", EncryptionKeys.of(NEW_KEY), ProcessSecret.simulated(1)),
+                encrypted,
+                Reason.UNKNOWN_KEY);
         assertRejects(envelope(false), Arrays.copyOf(plaintext, 6), Reason.TRUNCATED);
         assertRejects(envelope(true), Arrays.copyOf(encrypted, 33), Reason.TRUNCATED);
         byte[] futureVersion = plaintext.clone();
@@ -132,8 +138,13 @@ class EnvelopeTest {
         while (!EncryptionKeys.of(numberedKey(seed)).ids().getFirst().equals(keyId)) seed++;
         byte[] collidingKey = numberedKey(seed);
         byte[] packet = pack(envelope(true), "x");
-        assertRejects(new Envelope("c", EncryptionKeys.of(collidingKey), 1), packet, Reason.DECRYPTION_FAILED);
-        assertThat(unpack(new Envelope("c", EncryptionKeys.of(collidingKey).install(OLD_KEY), 1), packet))
+        assertRejects(
+                new Envelope("c", EncryptionKeys.of(collidingKey), ProcessSecret.simulated(1)),
+                packet,
+                Reason.DECRYPTION_FAILED);
+        assertThat(unpack(
+                        new Envelope("c", EncryptionKeys.of(collidingKey).install(OLD_KEY), ProcessSecret.simulated(1)),
+                        packet))
                 .isEqualTo("x");
     }
 
@@ -144,7 +155,7 @@ class EnvelopeTest {
     @Test
     void rotatingTheKeyNodeByNodeLosesNoPacket() {
         Envelope a = envelope(true);
-        Envelope b = new Envelope("c", EncryptionKeys.of(OLD_KEY), 43);
+        Envelope b = new Envelope("c", EncryptionKeys.of(OLD_KEY), ProcessSecret.simulated(43));
         Runnable bothWays = () -> {
             assertThat(unpack(b, pack(a, "from a"))).isEqualTo("from a");
             assertThat(unpack(a, pack(b, "from b"))).isEqualTo("from b");
@@ -157,7 +168,7 @@ class EnvelopeTest {
             node.changeKeys(ring -> ring.use(NEW_KEY));
             bothWays.run();
         }
-        byte[] late = pack(new Envelope("c", EncryptionKeys.of(OLD_KEY), 44), "late");
+        byte[] late = pack(new Envelope("c", EncryptionKeys.of(OLD_KEY), ProcessSecret.simulated(44)), "late");
         assertThat(unpack(a, late)).isEqualTo("late");
         for (Envelope node : new Envelope[] {a, b}) {
             node.changeKeys(ring -> ring.remove(OLD_KEY));
@@ -188,8 +199,8 @@ class EnvelopeTest {
 
     @Test
     void noNonceIsUsedTwice() {
-        Envelope first = new Envelope("c", EncryptionKeys.of(OLD_KEY), 1);
-        Envelope other = new Envelope("c", EncryptionKeys.of(OLD_KEY), 2);
+        Envelope first = new Envelope("c", EncryptionKeys.of(OLD_KEY), ProcessSecret.simulated(1));
+        Envelope other = new Envelope("c", EncryptionKeys.of(OLD_KEY), ProcessSecret.simulated(2));
         Set<ByteBuffer> nonces = new HashSet<>();
         int packets = 20_000;
         for (int i = 0; i < packets; i++) {
@@ -226,7 +237,7 @@ class EnvelopeTest {
         sender.beginPacket(packet);
         sender.finishPacket(packet.put((byte) 1), 0, Binding.MEMBER, false, 77, -1);
         packet.flip();
-        Envelope receiver = new Envelope("c", EncryptionKeys.of(OLD_KEY), 7);
+        Envelope receiver = new Envelope("c", EncryptionKeys.of(OLD_KEY), ProcessSecret.simulated(7));
         assertThat(receiver.body(packet, 77).remaining()).isEqualTo(1);
         assertThatThrownBy(() -> receiver.body(packet, 78)).isInstanceOf(MalformedPacketException.class);
         assertThat(receiver.salt(packet)).isEqualTo(sender.salt());

@@ -29,8 +29,8 @@ public interface Binding extends AutoCloseable {
     /** Returns the wall clock in epoch milliseconds. */
     long epochMillis();
 
-    /** Returns 64 cryptographically random bits; in a simulation they derive from its seed. */
-    long entropy();
+    /** Returns 256 cryptographically random bits; in a simulation they derive from its seed. */
+    byte[] entropy();
 
     /** Returns the seed for the machine's random generator. */
     long randomSeed();

@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Machine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.transport.TransportMode;
+import dev.grapevine.wire.ProcessSecret;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.function.Supplier;
@@ -61,8 +62,8 @@ public final class SocketBinding implements Binding, AutoCloseable {
     }
 
     @Override
-    public long entropy() {
-        return random.nextLong();
+    public byte[] entropy() {
+        return ProcessSecret.generate(random);
     }
 
     @Override

@@ -12,6 +12,7 @@ import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.ProcessSecret;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,7 @@ final class TestNodes {
                 address,
                 Tags.NONE,
                 keys,
-                secret,
+                ProcessSecret.simulated(secret),
                 membership,
                 new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                 List.of(),

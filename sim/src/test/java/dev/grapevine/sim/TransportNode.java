@@ -21,6 +21,7 @@ import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +58,14 @@ final class TransportNode implements Machine, TransportHost {
         self = member(boot.address());
         EncryptionKeys keys = EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]);
         transport = new Transport(
-                new Transport.Config("c", keys, boot.random().nextLong(), settings, 250_000_000, 64 << 20, 1L << 50),
+                new Transport.Config(
+                        "c",
+                        keys,
+                        ProcessSecret.simulated(boot.random().nextLong()),
+                        settings,
+                        250_000_000,
+                        64 << 20,
+                        1L << 50),
                 self,
                 this);
     }

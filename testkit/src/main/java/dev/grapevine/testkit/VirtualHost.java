@@ -15,6 +15,7 @@ import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.transport.TransportMode;
+import dev.grapevine.wire.ProcessSecret;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -85,8 +86,8 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     }
 
     @Override
-    public long entropy() {
-        return random.nextLong();
+    public byte[] entropy() {
+        return ProcessSecret.simulated(random.nextLong());
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.grapevine.compatibility;
 
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
@@ -33,6 +34,7 @@ record RecordedPacket(long boundTo, String hex, String label) {
 
     /** Verifies the checksum or decrypts, and returns the body. */
     ByteBuffer body() {
-        return new Envelope(Releases.CLUSTER, isEncrypted() ? EncryptionKeys.of(KEY) : null, 1).body(bytes(), boundTo);
+        return new Envelope(Releases.CLUSTER, isEncrypted() ? EncryptionKeys.of(KEY) : null, ProcessSecret.simulated(1))
+                .body(bytes(), boundTo);
     }
 }

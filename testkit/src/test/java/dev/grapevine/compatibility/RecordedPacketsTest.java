@@ -8,6 +8,7 @@ import dev.grapevine.testkit.SimulatedCluster;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.ProcessSecret;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -38,7 +39,7 @@ class RecordedPacketsTest {
         if (packet.isEncrypted()) return; // the bodies are the same as without encryption
         Queue<Encodable> messages = new ArrayDeque<>();
         node.peek(packet.bytes(), messages::add); // fails on null, which is a message of an unknown type
-        if (new Envelope(Releases.CLUSTER, null, 1).hasHandshake(packet.bytes()))
+        if (new Envelope(Releases.CLUSTER, null, ProcessSecret.simulated(1)).hasHandshake(packet.bytes()))
             body.position(body.position() + messages.remove().sizeBytes());
         TypedMessage.forEach(body, (fields, type) -> {
             byte[] recorded = new byte[fields.remaining()];

@@ -17,6 +17,7 @@ import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.ProcessSecret;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
@@ -53,7 +54,7 @@ final class Client implements AutoCloseable {
         Transport.Config config = new Transport.Config(
                 settings.cluster(),
                 settings.keys(),
-                new SecureRandom().nextLong(),
+                ProcessSecret.generate(new SecureRandom()),
                 transport,
                 ACK_TIMEOUT_NANOS,
                 BUFFER_BYTES,

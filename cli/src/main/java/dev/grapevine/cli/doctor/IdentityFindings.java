@@ -36,12 +36,9 @@ final class IdentityFindings {
         return contact.tcp().hasBytes() && contact.tcp().rejection() == null;
     }
 
-    // Over TCP, the hello passes without a key, and the member closes the connection at the first encrypted packet.
     private boolean hasWrongKey() {
         if (settings.keys() == null || contact.hasResponse()) return false;
-        return contact.wasRejectedFor(Reason.UNKNOWN_KEY)
-                || contact.wasRejectedFor(Reason.DECRYPTION_FAILED)
-                || hasValidHello() && contact.tcp().closeReason() != null;
+        return contact.wasRejectedFor(Reason.UNKNOWN_KEY) || contact.wasRejectedFor(Reason.DECRYPTION_FAILED);
     }
 
     Finding key() {

@@ -28,11 +28,11 @@ final class InspectionClient {
      * Prepares a request.
      *
      * @param keys null for a plaintext cluster
-     * @param secret 64 random bits, fresh for every request
+     * @param secret fresh for every request
      * @param member the member to report on; empty for all
      */
-    InspectionClient(String cluster, @Nullable EncryptionKeys keys, long secret, String member) {
-        cipher = new StreamSession(new Envelope(cluster, keys, secret));
+    InspectionClient(String cluster, @Nullable EncryptionKeys keys, byte[] secret, String member) {
+        cipher = new StreamSession(new Envelope(cluster, keys, secret), 1, 0);
         request = new TypedMessage(Inspection.TYPE, new Inspection.Request(member));
     }
 

@@ -5,6 +5,7 @@ import dev.grapevine.cli.output.Output;
 import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.ProcessSecret;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -44,8 +45,9 @@ final class TargetNode {
         List<byte[]> keyList = keys.load(output);
         EncryptionKeys keyRing = keyList.isEmpty() ? null : EncryptionKeys.of(keyList.getFirst());
         InetSocketAddress address = output.address(hostAndPort, DEFAULT_PORT);
-        InspectionClient client = new InspectionClient(cluster, keyRing, new SecureRandom().nextLong(), member);
-        boolean handshakeReceived = false;
+        InspectionClient client =
+                new InspectionClient(cluster, keyRing, ProcessSecret.generate(new SecureRandom()), member);
+
         try (Socket socket = new Socket()) {
             socket.connect(address, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
@@ -55,8 +57,8 @@ final class TargetNode {
                 int count = socket.getInputStream().read(buffer);
                 if (count < 0)
                     throw new IOException(
-                            describeClose(address, describeRejection(keyRing != null && handshakeReceived)));
-                handshakeReceived = true;
+                            describeClose(address, hostAndPort + " closed the connection: see 'grapevine doctor'"));
+
                 InspectionReport report = client.received(ByteBuffer.wrap(buffer, 0, count));
                 if (report != null) return report;
             }
@@ -71,6 +73,7 @@ final class TargetNode {
             throw new IOException(
                     switch (e.reason()) {
                         case OTHER_CLUSTER -> hostAndPort + " is not in cluster \"" + cluster + "\": see --cluster";
+                        case UNKNOWN_KEY, DECRYPTION_FAILED -> hostAndPort + " does not know this key";
                         case ENCRYPTION_MISMATCH ->
                             hostAndPort
                                     + (keyRing == null
@@ -95,11 +98,5 @@ final class TargetNode {
         } catch (IOException e) {
             return "nothing listens at " + hostAndPort + " any more";
         }
-    }
-
-    // The hello names any other mismatch. The key is first used by the packet after it.
-    private String describeRejection(boolean sentEncrypted) {
-        return hostAndPort
-                + (sentEncrypted ? " does not know this key" : " closed the connection: see 'grapevine doctor'");
     }
 }

@@ -49,7 +49,7 @@ final class Carriers {
         receiving = Envelope.claimsEncryption(packet) == sessions.isEncrypted() ? sessions : otherSessions;
         Address sender = context.advertisedAddress(from);
         ByteBuffer body = receiving.decode(sender, from, packet);
-        return body != null && inbox.onDatagram(body, sender, receiving.isEncrypted(), receiving.isSenderValidated());
+        return body != null && inbox.onDatagram(body, sender, receiving.protection(), receiving.isSenderValidated());
     }
 
     void onMemberSeen(Member member) {

@@ -123,7 +123,7 @@ final class Channels {
 
     void onSegment(Segment segment, Inbox.Arrival arrival) {
         Address peer = arrival.source().sender();
-        if (!inbox.believes(peer, arrival.isEncrypted())) return;
+        if (!inbox.believes(peer, arrival.protection())) return;
         Key key = new Key(peer, segment.channel());
         ChannelReceiver receiver = receivers.get(key);
         if (receiver == null && segment.sequence() >= ChannelSender.WINDOW) return; // began with an earlier process

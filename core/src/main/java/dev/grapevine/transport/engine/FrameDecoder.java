@@ -40,6 +40,13 @@ public final class FrameDecoder {
         if (size == 0) buffer = EMPTY;
     }
 
+    /** Returns the size of the frame that this chunk begins or continues, as far as its header has arrived. */
+    long declaredBytes(ByteBuffer chunk) {
+        ByteBuffer start = size == 0 ? chunk : ByteBuffer.wrap(buffer, 0, size);
+        return HEADER_BYTES
+                + (start.remaining() < HEADER_BYTES ? 0 : Integer.toUnsignedLong(start.getInt(start.position())));
+    }
+
     /** Returns the size of the internal buffer. */
     int bufferedBytes() {
         return buffer.length;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class Inbox {
     private static final int MAX_MESSAGES_PER_PACKET = 4096;
 
-    /** How a body arrived. */
-    record Arrival(Source source, Carrier carrier, boolean isEncrypted) {}
+    /** How a body arrived; {@code protection} is that of its weakest hop. */
+    record Arrival(Source source, Carrier carrier, Protection protection) {}
 
     private final TransportContext context;
     private final BiConsumer<TransportMessage, Arrival> transport;
@@ -48,12 +48,12 @@ final class Inbox {
         return latest != null && latest.source.replyTo().equals(to) ? latest.carrier : null;
     }
 
-    boolean onDatagram(ByteBuffer body, Address from, boolean isEncrypted, boolean isValidated) {
+    boolean onDatagram(ByteBuffer body, Address from, Protection protection, boolean isValidated) {
         List<TypedMessage> messages = decode(body, from);
         if (messages == null) return false;
         Address claimed = claimedSender(messages);
-        Address sender = claimed != null && (claimed.equals(from) || believes(claimed, isEncrypted)) ? claimed : from;
-        dispatch(messages, new Arrival(new Source(sender, from, 0, false, isValidated), Carrier.UDP, isEncrypted));
+        Address sender = claimed != null && (claimed.equals(from) || believes(claimed, protection)) ? claimed : from;
+        dispatch(messages, new Arrival(new Source(sender, from, 0, false, isValidated), Carrier.UDP, protection));
         return true;
     }
 
@@ -75,7 +75,8 @@ final class Inbox {
         }
         connection.onData();
         Address peer = connection.peer();
-        if (peer != null) pool.adopt(peer, connection);
+        // Or whoever claims a member's address in plaintext would get that member's messages in plaintext.
+        if (peer != null && stream.session.protection().isAtLeast(context.sendsWith())) pool.adopt(peer, connection);
         // A dual-stack member may have swapped its two addresses since the connection began.
         dispatch(
                 messages,
@@ -89,17 +90,22 @@ final class Inbox {
         return new Arrival(
                 new Source(sender, sender, exchange, true, true),
                 Carrier.onStream(stream.id),
-                stream.session.isEncrypted());
+                stream.session.protection());
     }
 
     /** Handles a body that a relay has forwarded. */
     void onForwarded(Forwarded forwarded, Arrival outer) {
         Address origin = forwarded.origin();
-        if (outer.carrier.isRelay() || !believes(origin, outer.isEncrypted)) return;
+        Protection protection = outer.protection.min(forwarded.protection());
+        if (!context.accepts(protection)) {
+            context.onBadPacket(Reason.ENCRYPTION_MISMATCH, origin);
+            return;
+        }
+        if (outer.carrier.isRelay() || !believes(origin, protection)) return;
         List<TypedMessage> messages = decode(ByteBuffer.wrap(forwarded.body()), origin);
         if (messages == null) return;
         Source source = new Source(origin, origin, 0, outer.source.isTcp(), outer.source.isValidated());
-        dispatch(messages, new Arrival(source, Carrier.via(outer.source.sender()), outer.isEncrypted));
+        dispatch(messages, new Arrival(source, Carrier.via(outer.source.sender()), protection));
     }
 
     /** Handles a body that a reliable channel has put together. */
@@ -111,8 +117,8 @@ final class Inbox {
     }
 
     /** Without encryption anyone may claim an address, and replies must not be directed at a third party. */
-    boolean believes(Address claimed, boolean isEncrypted) {
-        return isEncrypted || context.host.memberAt(claimed) != null;
+    boolean believes(Address claimed, Protection protection) {
+        return protection != Protection.NONE || context.host.memberAt(claimed) != null;
     }
 
     private static @Nullable Address claimedSender(List<TypedMessage> messages) {

@@ -37,7 +37,7 @@ final class Stream {
 
     final Handler handler;
     StreamSession session;
-    FrameDecoder frames = new FrameDecoder(FrameDecoder.MAX_PACKET_BYTES);
+    FrameDecoder frames = new FrameDecoder(Streams.MAX_UNAUTHENTICATED_PACKET);
     long writtenBytes;
     long receivedBytes;
     boolean isClosed;

@@ -4,80 +4,116 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Binding;
+import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
+import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.ProcessSecret.Purpose;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encrypts the packets of one TCP connection and binds each to its position in it, so that a recorded packet cannot be
- * replayed elsewhere. The client speaks first, because some proxies connect only then: its hello names the process that
- * it wants. The server's hello has a fresh nonce and its key ids; the client's first packet contributes a second nonce.
+ * Encrypts the packets of one TCP connection. The client speaks first, because some proxies connect only then: its hello
+ * names the process that it wants. With a key, each hello has a fresh nonce and the key ids, and the server follows its
+ * hello with an empty packet. Every packet is bound to its position and to the SHA-256 of both hellos, so each side's
+ * first packet proves that it has the key and saw the same hellos.
  */
 public final class StreamSession {
     private final Envelope envelope;
     private final boolean isClient;
-    private boolean ready;
+    private final long nonce;
+    private final MessageDigest transcript = Hash.sha256();
+    private boolean hasHello; // of the peer
     private long sessionId;
     private int keyId = -1;
-    private int sent;
-    private int received;
+    private long sent;
+    private long received;
 
-    /** Creates the client's side. */
-    public StreamSession(Envelope envelope) {
+    /** @param stream unique for this envelope; negative on the server's side */
+    public StreamSession(Envelope envelope, long stream, long nowNanos) {
         this.envelope = envelope;
-        this.isClient = true;
+        isClient = stream >= 0;
+        nonce = envelope.secret().derive(Purpose.HELLO, stream, nowNanos, 0);
     }
 
-    /** Creates the server's side; {@code nonce} is fresh. */
-    StreamSession(Envelope envelope, long nonce) {
-        this.envelope = envelope;
-        this.isClient = false;
-        this.sessionId = nonce;
-    }
-
-    /** Returns whether packets may be sent, which requires the peer's hello. */
+    /** Returns whether packets may be sent. That takes the peer's hello and, for a client with a key, its first packet. */
     public boolean isReady() {
-        return ready;
+        return hasHello && (!isClient || !envelope.isEncrypted() || received > 0);
     }
 
-    boolean isEncrypted() {
-        return envelope.isEncrypted();
+    Protection protection() {
+        return Protection.of(envelope);
     }
 
     /** Returns the client's first frame; {@code receiverTag} is the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the server, or 0 for any. */
     public ByteBuffer clientHello(int receiverTag) {
-        return frame(envelope.hello(receiverTag));
+        return hello(receiverTag);
     }
 
     ByteBuffer serverHello() {
-        return frame(envelope.hello(sessionId));
+        ByteBuffer frame = hello(nonce);
+        endTranscript();
+        return frame;
     }
 
-    private static ByteBuffer frame(byte[] hello) {
-        ByteBuffer frame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + hello.length);
-        return frame.putInt(hello.length).put(hello).flip();
+    private ByteBuffer hello(long value) {
+        Fields fields = Fields.growingWriter();
+        envelope.writeHelloHeader(fields);
+        fields.i64(value);
+        if (isClient && envelope.isEncrypted()) fields.i64(nonce);
+        for (int id : envelope.keyIds()) fields.u8(id);
+        byte[] hello = fields.toByteArray();
+        addToTranscript(ByteBuffer.wrap(hello));
+        return ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + hello.length)
+                .putInt(hello.length)
+                .put(hello)
+                .flip();
     }
 
     /** Handles the client's hello, and returns its receiver tag. */
     int onClientHello(ByteBuffer hello) {
-        int receiverTag = (int) envelope.readHello(hello);
-        ready = true;
-        return receiverTag;
+        return (int) readHello(hello);
     }
 
     /**
-     * Handles the server's hello.
+     * Handles a frame from the server, until the session {@linkplain #isReady is ready}.
      *
-     * @throws dev.grapevine.wire.MalformedPacketException if its version, cluster or encryption setting differs
+     * @throws MalformedPacketException if its version, cluster, key or encryption setting differs
      */
-    public void onServerHello(ByteBuffer hello) {
-        sessionId = envelope.readHello(hello);
-        List<Integer> ids = new ArrayList<>();
-        while (hello.hasRemaining()) ids.add(Wire.u8(hello));
-        keyId = envelope.commonKeyId(ids);
-        ready = true;
+    public void onServerHello(ByteBuffer frame) {
+        if (hasHello) {
+            decode(frame);
+            return;
+        }
+        readHello(frame);
+        endTranscript();
+    }
+
+    private long readHello(ByteBuffer hello) {
+        addToTranscript(hello.duplicate());
+        envelope.readHelloHeader(hello);
+        long value = Wire.i64(hello);
+        if (envelope.isEncrypted()) {
+            if (!isClient) Wire.i64(hello); // the nonce
+            List<Integer> ids = new ArrayList<>();
+            while (hello.hasRemaining()) ids.add(Wire.u8(hello));
+            keyId = envelope.commonKeyId(ids);
+            if (!ids.contains(keyId)) throw new MalformedPacketException(Reason.UNKNOWN_KEY, hello.position());
+        }
+        hasHello = true;
+        return value;
+    }
+
+    private void addToTranscript(ByteBuffer hello) {
+        transcript.update((byte) hello.remaining());
+        transcript.update(hello);
+    }
+
+    private void endTranscript() {
+        sessionId = ByteBuffer.wrap(transcript.digest()).getLong();
     }
 
     /**
@@ -94,26 +130,18 @@ public final class StreamSession {
         for (Encodable message : messages) message.encode(frame);
         envelope.finishPacket(
                 frame, FrameDecoder.HEADER_BYTES, Binding.STREAM, false, bindingOf(sent++, isClient), keyId);
-        if (isClient && sent == 1) mixInNonce(frame, FrameDecoder.HEADER_BYTES);
         return frame.putInt(0, frame.position() - FrameDecoder.HEADER_BYTES).flip();
     }
 
     /** Decrypts the peer's next packet; see {@link Envelope#body(ByteBuffer, long)}. */
     public ByteBuffer decode(ByteBuffer packet) {
         ByteBuffer body = envelope.body(packet, bindingOf(received, !isClient));
-        if (!isClient && received == 0) {
-            mixInNonce(packet, packet.position());
-            if (envelope.isEncrypted()) keyId = envelope.keyId(packet);
-        }
+        if (!isClient && received == 0 && envelope.isEncrypted()) keyId = envelope.keyId(packet);
         received++;
         return body;
     }
 
-    private void mixInNonce(ByteBuffer first, int start) {
-        if (envelope.isEncrypted()) sessionId = Hash.join(sessionId, envelope.packetId(first, start));
-    }
-
-    private long bindingOf(int index, boolean byClient) {
-        return Hash.join(sessionId, 2L * index + (byClient ? 1 : 0));
+    private long bindingOf(long index, boolean byClient) {
+        return Hash.join(sessionId, 2 * index + (byClient ? 1 : 0));
     }
 }

@@ -9,9 +9,10 @@ import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
-import dev.grapevine.wire.ProcessSecret.Purpose;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,14 +21,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens, accepts and closes TCP connections, and turns their bytes into packets. An accepted connection is
- * unauthenticated until its first valid packet; such connections are limited in number, memory and time.
+ * Opens, accepts and closes TCP connections, and turns their bytes into packets. A connection, whoever opened it,
+ * gets no memory until its peer is authenticated. Accepted ones are also limited in number and time until then.
  */
 final class Streams {
     static final int MAX_ACCEPTED = 1024;
 
     private static final int MAX_UNAUTHENTICATED = 256;
-    private static final int MAX_UNAUTHENTICATED_PACKET = 64; // a hello, or a packet with only the sender's address
+    static final int MAX_UNAUTHENTICATED_PACKET = 64; // a hello, or a packet with only the sender's address
     private static final long AUTHENTICATION_TIMEOUT_NANOS = 3_000_000_000L;
 
     private final TransportContext context;
@@ -44,7 +45,8 @@ final class Streams {
     }
 
     Stream open(Address to, int receiverTag, long connectTimeoutNanos, Stream.Handler handler) {
-        Stream stream = new Stream(++lastId, to, handler, new StreamSession(context.envelope));
+        Stream stream =
+                new Stream(++lastId, to, handler, new StreamSession(context.envelope, lastId, context.nowNanos));
         stream.receiverTag = receiverTag;
         streams.put(stream.id, stream);
         context.effects.add(new Effect.OpenStream(stream.id, context.socketAddress(to), connectTimeoutNanos));
@@ -75,8 +77,7 @@ final class Streams {
             return;
         }
         accepted++;
-        Stream stream = new Stream(id, from, handler, new StreamSession(context.envelope, 0));
-        stream.frames.setMaxBytes(MAX_UNAUTHENTICATED_PACKET);
+        Stream stream = new Stream(id, from, handler, new StreamSession(context.envelope, id, context.nowNanos));
         streams.put(id, stream);
         unauthenticated.add(id);
         deadlines.set(id, context.nowNanos + AUTHENTICATION_TIMEOUT_NANOS);
@@ -100,7 +101,7 @@ final class Streams {
         context.addIncompleteBytes(stream.frames.bufferedBytes());
         if (stream.frames.bufferedBytes() > 0) untrimmed.add(stream);
         if (!isValid) finish(id);
-        else if (!unauthenticated.contains(id)) stream.handler.onBytes(stream);
+        else if (isAuthenticated(stream)) stream.handler.onBytes(stream);
     }
 
     private void trimBuffers() {
@@ -112,9 +113,30 @@ final class Streams {
         untrimmed.clear();
     }
 
+    private boolean isAuthenticated(Stream stream) {
+        return stream.session.isReady() && !unauthenticated.contains(stream.id);
+    }
+
+    /**
+     * Makes room for a chunk by closing streams that hold more than its whole packet takes (longest queue drop). A
+     * packet is authenticated only when it is complete, so whoever is on the path of a stream can fill its buffer.
+     */
+    private boolean makeRoom(Stream stream, ByteBuffer chunk) {
+        while (!context.mayBuffer((long) stream.frames.bufferedBytes() + chunk.remaining())) {
+            Stream largest =
+                    Collections.max(streams.values(), Comparator.comparingInt(other -> other.frames.bufferedBytes()));
+            if (largest == stream || largest.frames.bufferedBytes() <= stream.frames.declaredBytes(chunk)) return false;
+            context.onBadPacket(Reason.TOO_LARGE, largest.remote);
+            context.addIncompleteBytes(-largest.frames.bufferedBytes());
+            largest.frames = new FrameDecoder(0);
+            finish(largest.id);
+        }
+        return true;
+    }
+
     /** Handles received bytes. Returns false if the stream must be closed. */
     private boolean receive(Stream stream, ByteBuffer bytes) {
-        if (!context.mayBuffer((long) stream.frames.bufferedBytes() + bytes.remaining())) {
+        if (isAuthenticated(stream) && !makeRoom(stream, bytes)) {
             context.onBadPacket(Reason.TOO_LARGE, stream.remote);
             return false;
         }
@@ -126,6 +148,8 @@ final class Streams {
                     if (!onClientHello(stream, packet)) return false;
                 } else {
                     stream.session.onServerHello(packet);
+                    if (!stream.session.isReady()) continue;
+                    stream.frames.setMaxBytes(FrameDecoder.MAX_PACKET_BYTES);
                     stream.handler.onReady(stream);
                 }
             }
@@ -141,12 +165,12 @@ final class Streams {
 
     private boolean onClientHello(Stream stream, ByteBuffer hello) {
         Envelope envelope = context.envelopeFor(hello);
-        stream.session =
-                new StreamSession(envelope, envelope.secret().derive(Purpose.HELLO, stream.id, context.nowNanos, 0));
+        stream.session = new StreamSession(envelope, stream.id, context.nowNanos);
         int receiverTag = stream.session.onClientHello(hello);
         if (receiverTag != 0 && receiverTag != MemberHashes.nameTag(context.self))
             return false; // for a process that had this address
         write(stream, stream.session.serverHello());
+        if (envelope.isEncrypted()) write(stream);
         return true;
     }
 

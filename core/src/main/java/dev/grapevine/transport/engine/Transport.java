@@ -46,7 +46,7 @@ public final class Transport {
      *
      * @param cluster packets of other clusters are dropped
      * @param keys null for plaintext
-     * @param secret 64 secret random bits, new for every start
+     * @param secret see {@link dev.grapevine.wire.ProcessSecret}
      * @param ackTimeoutNanos how long an ack may take, {@code > 0}; 250 ms suit a LAN
      * @param bufferBytes the unit of the limits on queued and incomplete messages
      * @param sessionIdleNanos a sender that was silent for this long must complete a new handshake
@@ -54,7 +54,7 @@ public final class Transport {
     public record Config(
             String cluster,
             @Nullable EncryptionKeys keys,
-            long secret,
+            byte[] secret,
             TransportSettings settings,
             long ackTimeoutNanos,
             long bufferBytes,
@@ -186,8 +186,12 @@ public final class Transport {
             }
             case Forward(Address to, byte[] body) -> {
                 boolean isOneHop = !arrival.carrier().isRelay() && !to.equals(context.self.address());
-                if (isOneHop && context.isLiveMember(to) && inbox.believes(from.sender(), arrival.isEncrypted()))
-                    carriers.sendOneHop(to, new Forwarded(from.sender(), body));
+                boolean wouldExpose = arrival.protection() != Protection.NONE && context.sendsWith() == Protection.NONE;
+                if (isOneHop
+                        && !wouldExpose
+                        && context.isLiveMember(to)
+                        && inbox.believes(from.sender(), arrival.protection()))
+                    carriers.sendOneHop(to, new Forwarded(from.sender(), body, arrival.protection()));
             }
             case Forwarded forwarded -> inbox.onForwarded(forwarded, arrival);
             case Segment segment -> channels.onSegment(segment, arrival);

@@ -76,6 +76,15 @@ final class TransportContext {
         return Envelope.claimsEncryption(packet) == envelope.isEncrypted() ? envelope : otherEnvelope;
     }
 
+    /** Returns the protection of what this node sends unasked. */
+    Protection sendsWith() {
+        return Protection.of(envelope);
+    }
+
+    boolean accepts(Protection protection) {
+        return protection.isAtLeast(sendsWith().min(Protection.of(otherEnvelope)));
+    }
+
     boolean usesUdp() {
         return settings.mode() == TransportMode.AUTO;
     }
@@ -90,7 +99,8 @@ final class TransportContext {
                 - keyedEnvelope().overheadBytes()
                 - Sender.MAX_BYTES
                 - PathProbe.MAX_UNPADDED_BYTES
-                - Forward.MAX_HEADER_BYTES;
+                - Forward.MAX_HEADER_BYTES
+                - (keyedEnvelope().isEncrypted() ? 1 : 0); // Forwarded.protection
     }
 
     /** Returns how many bytes may wait for one peer, not counting the message being added. */

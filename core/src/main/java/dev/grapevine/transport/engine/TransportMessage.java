@@ -46,8 +46,8 @@ sealed interface TransportMessage extends Encodable {
         static final int MAX_HEADER_BYTES = 25;
     }
 
-    /** A packet body that the sender relays for {@code origin}. */
-    record Forwarded(Address origin, byte[] body) implements TransportMessage {}
+    /** A packet body that the sender relays for {@code origin}, and the protection with which it received it. */
+    record Forwarded(Address origin, byte[] body, Protection protection) implements TransportMessage {}
 
     /** A part of the byte stream of a reliable channel; sequence numbers count segments from 0. */
     record Segment(int channel, long sequence, byte[] bytes) implements TransportMessage {
@@ -66,7 +66,7 @@ sealed interface TransportMessage extends Encodable {
                 new PathAck(0, 0),
                 new StreamAck(0),
                 new Forward(Address.loopback(1), new byte[0]),
-                new Forwarded(Address.loopback(1), new byte[0]),
+                new Forwarded(Address.loopback(1), new byte[0], Protection.NONE),
                 new Segment(0, 0, new byte[0]),
                 new SegmentAck(0, 0, 0));
 
@@ -86,7 +86,13 @@ sealed interface TransportMessage extends Encodable {
             case PathAck(int token, int packetBytes) -> new PathAck(f.i32(token), f.varint(packetBytes, 0, max));
             case StreamAck(long bytes) -> new StreamAck(f.varint(bytes));
             case Forward(Address to, byte[] body) -> new Forward(f.reachable(to), f.bytes(body, max));
-            case Forwarded(Address origin, byte[] body) -> new Forwarded(f.reachable(origin), f.bytes(body, max));
+            case Forwarded(Address origin, byte[] body, Protection protection) ->
+                new Forwarded(
+                        f.reachable(origin),
+                        f.bytes(body, max),
+                        f.hasMore(protection != Protection.NONE)
+                                ? f.enumValue(protection, Protection.ALL)
+                                : Protection.NONE);
             case Segment(int channel, long sequence, byte[] bytes) ->
                 new Segment(f.i32(channel), f.varint(sequence, 0, Segment.MAX_SEQUENCE), f.bytes(bytes, max));
             case SegmentAck(int channel, long next, long selective) ->

@@ -64,7 +64,7 @@ final class UdpSessions {
     private final long idleTimeoutNanos;
     private final ProcessSecret secret;
     private final ReplayWindow replayWindow = new ReplayWindow();
-    private final Map<Address, Peer> peers = new LinkedHashMap<>();
+    private final LinkedHashMap<Address, Peer> peers = new LinkedHashMap<>();
     private final Map<Long, PendingPackets> pending = new LinkedHashMap<>(); // by the cookie that must be echoed
     private int pendingBytes;
     private int[] validated = new int[MIN_VALIDATED]; // direct-mapped cache, indexed by address hash
@@ -109,13 +109,22 @@ final class UdpSessions {
         nowNanos = context.nowNanos;
         memberCount = members;
         sender = null;
+        while (peers.size() > maxSenders()) peers.pollFirstEntry(); // it takes a handshake to learn one again
+        if (replayWindow.senders() > maxSenders()) reset();
         if (context.self == self) return;
+        // The identity of the same generation must not return after a reset.
+        boolean isNewGeneration = self == null || self.generation() != context.self.generation();
         self = context.self;
+        if (!isNewGeneration) return;
         nameTag = MemberHashes.nameTag(context.self);
         long identity = identity(nameTag, context.self.generation());
         if (identities.contains(identity)) return;
         identities.add(identity);
         if (identities.size() > MAX_IDENTITIES) identities.removeFirst();
+    }
+
+    private int maxSenders() {
+        return MIN_SENDERS + 4 * memberCount;
     }
 
     /** Returns what packets for a process are bound to: its name tag, and a hash of its generation. */
@@ -125,6 +134,10 @@ final class UdpSessions {
 
     boolean isEncrypted() {
         return envelope.isEncrypted();
+    }
+
+    Protection protection() {
+        return Protection.of(envelope);
     }
 
     int overheadBytes() {
@@ -212,7 +225,7 @@ final class UdpSessions {
         if (binding == Binding.UNBOUND) return envelope.body(packet);
         if (binding == Binding.STREAM) throw new MalformedPacketException(Reason.DECRYPTION_FAILED, packet.position());
         ByteBuffer body = binding == Binding.REPLY ? envelope.body(packet, envelope.salt()) : decryptForSelf(packet);
-        if (replayWindow.senders() > MIN_SENDERS + 4 * memberCount) reset();
+
         if (!replayWindow.isNew(senderSalt, envelope.counter(packet), nowNanos))
             throw new MalformedPacketException(Reason.REPLAYED, packet.position());
         return body;
@@ -258,8 +271,12 @@ final class UdpSessions {
             markValidated(packets.to);
             updatePeer(packets.to, handshake);
         }
-        if (handshake.echo() != 0 && isCookie(from, handshake.echo())) markValidated(from);
-        if (!untrusted) updatePeer(from, handshake);
+        boolean hasEchoed = handshake.echo() != 0 && isCookie(from, handshake.echo());
+        if (hasEchoed) markValidated(from);
+        // Anyone can elicit a handshake from a member, this node included, and send it on from any address.
+        boolean mayBeFromThere = hasEchoed
+                || senderSalt != envelope.salt() && (peers.containsKey(from) || context.host.memberAt(from) != null);
+        if (!untrusted && mayBeFromThere) updatePeer(from, handshake);
         List<byte[]> bodies = List.of();
         if (packets != null) bodies = isExpected(packets.to, handshake.identity()) ? packets.bodies : packets.joins;
         int next = 0;

@@ -13,6 +13,7 @@ import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.engine.TransportNet.Node;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Fields;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -65,5 +66,44 @@ class EncryptionChangeTest {
         client.act(t -> t.exchange(server.address(), 0, message(10), SECOND));
         net.run(TIMEOUT);
         assertThat(client.received).containsExactly(20);
+    }
+
+    private static void relay(Node from, Node via, Node to) {
+        Fields body = Fields.growingWriter();
+        message(10).visitFields(body);
+        var forward = new TransportMessage.Forward(to.address(), body.toByteArray());
+        from.act(t -> t.send(via.address(), Transport.MESSAGE_TYPE, forward, DIRECT));
+    }
+
+    @Test
+    void relayedPlaintextDoesNotPassForEncrypted() {
+        Node lenient = net.add(KEYS, PREFER);
+        Node strict = net.add(KEYS, REQUIRE);
+        relay(net.add(), lenient, strict);
+        net.run(TIMEOUT);
+        assertThat(strict.received).isEmpty();
+
+        relay(net.add(KEYS, REQUIRE), lenient, strict);
+        net.run(TIMEOUT);
+        assertThat(strict.received).containsExactly(10);
+    }
+
+    @Test
+    void aRelayDoesNotDecryptForANodeWithoutTheKey() {
+        Node keyless = net.add();
+        relay(net.add(KEYS, REQUIRE), net.add(KEYS, EncryptionMode.ACCEPT), keyless);
+        net.run(TIMEOUT);
+        assertThat(keyless.received).isEmpty();
+    }
+
+    @Test
+    void aPlaintextConnectionIsNotUsedForTheWayBack() {
+        Node lenient = net.add(KEYS, PREFER);
+        Node keyless = net.add();
+        keyless.send(lenient, 10, Delivery.RELIABLE);
+        net.run(TIMEOUT);
+        lenient.send(keyless, 20, Delivery.RELIABLE);
+        net.run(TIMEOUT);
+        assertThat(keyless.received).isEmpty();
     }
 }

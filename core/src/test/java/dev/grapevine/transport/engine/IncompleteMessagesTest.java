@@ -10,6 +10,8 @@ import dev.grapevine.transport.engine.TransportNet.Node;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** All connections and channels share one limit on the bytes of incomplete messages. */
 @Tag("mutation")
@@ -30,11 +32,12 @@ class IncompleteMessagesTest {
         net.run(10 * HOP);
     }
 
+    /** Sends a message, and returns whether it fitted without closing a connection. */
     private boolean hasRoomFor(int bytes) {
-        receiver.received.clear();
+        long closed = receiver.transport.badPackets(Reason.TOO_LARGE);
         net.add().send(receiver, bytes, RELIABLE);
         net.run(10 * HOP);
-        return receiver.received.contains(bytes);
+        return receiver.transport.badPackets(Reason.TOO_LARGE) == closed;
     }
 
     private void sendSegment(int sequence) {
@@ -46,15 +49,21 @@ class IncompleteMessagesTest {
     @Test
     void bytesThatWouldExceedTheLimitAreRejected() {
         assertThat(hasRoomFor(FREE_BYTES / 2)).isTrue();
-        assertThat(hasRoomFor(FREE_BYTES)).isFalse();
-        assertThat(receiver.transport.badPackets(Reason.TOO_LARGE)).isOne();
+        assertThat(hasRoomFor(LIMIT_BYTES / 2)).isFalse();
+        assertThat(receiver.received).containsExactly(FREE_BYTES / 2);
     }
 
     @Test
-    void segmentsCountUntilTheirChannelTurnsOutToBeMalformed() {
+    void stalledConnectionsMakeRoomForSmallerMessages() {
+        assertThat(hasRoomFor(FREE_BYTES)).isFalse();
+        assertThat(receiver.received).containsExactly(FREE_BYTES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void segmentsCountUntilTheirChannelTurnsOutToBeMalformed(boolean isMalformed) {
         for (int sequence = 1; sequence <= 6; sequence++) sendSegment(sequence);
-        assertThat(hasRoomFor(FREE_BYTES / 2)).isFalse();
-        sendSegment(0); // a frame of length 0
-        assertThat(hasRoomFor(FREE_BYTES / 2)).isTrue();
+        if (isMalformed) sendSegment(0); // a frame of length 0
+        assertThat(hasRoomFor(FREE_BYTES / 2)).isEqualTo(isMalformed);
     }
 }

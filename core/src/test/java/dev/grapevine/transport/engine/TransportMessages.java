@@ -26,7 +26,7 @@ public final class TransportMessages {
     public static List<Encodable> rareOnes(Address member) {
         return List.of(
                 new Forward(member, new byte[3]),
-                new Forwarded(member, new byte[3]),
+                new Forwarded(member, new byte[3], Protection.NONE),
                 new Segment(1, 0, new byte[3]),
                 new SegmentAck(1, 0, 0));
     }

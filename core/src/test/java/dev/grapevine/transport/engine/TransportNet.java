@@ -11,6 +11,7 @@ import dev.grapevine.swim.Members;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -95,6 +96,7 @@ final class TransportNet {
         Consumer<Predicate<TypedMessage>> onPiggyback = packer -> {};
         Predicate<Node> losesUdpTo = to -> false;
         Predicate<Node> losesTcpTo = to -> false;
+        Consumer<ByteBuffer> onWrite = bytes -> {};
         boolean refusesTcp;
         long connectNanos = HOP;
 
@@ -107,7 +109,13 @@ final class TransportNet {
             this.self = self;
             TransportSettings settings = TransportSettings.DEFAULT.withEncryption(mode);
             var config = new Transport.Config(
-                    "test", keys, MemberHashes.identityTag(self), settings, TIMEOUT, 0, 60 * SECOND);
+                    "test",
+                    keys,
+                    ProcessSecret.simulated(MemberHashes.identityTag(self)),
+                    settings,
+                    TIMEOUT,
+                    0,
+                    60 * SECOND);
             transport = new Transport(config, self, this);
         }
 
@@ -195,6 +203,7 @@ final class TransportNet {
 
         private void transmit(long id, ByteBuffer bytes) {
             Socket other = Objects.requireNonNull(otherEnds.get(new Socket(this, id)));
+            onWrite.accept(bytes);
             if (bytes.remaining() > maxWriteBytes) bytes.limit(bytes.limit() - 1);
             if (!losesTcpTo.test(other.node)) deliver(HOP, other.node, new Input.StreamBytes(other.id, bytes));
         }

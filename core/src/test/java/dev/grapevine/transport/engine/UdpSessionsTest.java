@@ -6,15 +6,20 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.Members;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Handshakes and address validation, between two encrypted endpoints. */
 @Tag("mutation")
@@ -35,7 +40,7 @@ class UdpSessionsTest {
             var config = new Transport.Config(
                     "test",
                     keys,
-                    MemberHashes.identityTag(self),
+                    ProcessSecret.simulated(MemberHashes.identityTag(self)),
                     TransportSettings.DEFAULT,
                     SECOND,
                     1 << 20,
@@ -146,5 +151,38 @@ class UdpSessionsTest {
         for (int i = 0; i < 150; i++) a.send(restarted, 100);
         for (ByteBuffer packet : a.takePackets()) restarted.receive(a.context.self.address(), packet);
         assertThat(restarted.takePackets()).hasSize(100);
+    }
+
+    @Test
+    void oldPacketsStayInvalidAfterTheReplayWindowIsCleared() {
+        a.send(b, 10);
+        exchange(a, b);
+        a.send(b, 20);
+        ByteBuffer old = a.takePackets().getFirst();
+        b.receive(a.context.self.address(), old);
+        for (int start = 0; start < 4_200; start++) {
+            a.context.envelope.renewSalt(start);
+            a.send(b, 10);
+            b.receive(a.context.self.address(), a.takePackets().getFirst());
+            b.receive(a.context.self.address(), old);
+        }
+        b.context.self = b.context.self.withStatus(Status.ALIVE, 7); // any change of its record
+        b.receive(a.context.self.address(), old);
+        assertThat(b.receivedSizes).containsOnlyOnce(20);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRejectionFromAnotherAddressCreatesNoSession(boolean isOwn) {
+        Endpoint stranger = new Endpoint(Members.member(3));
+        Endpoint other = new Endpoint(Members.member(4));
+        Endpoint rejecting = isOwn ? a : b;
+        a.sessions.onMemberSeen(other.context.self);
+        a.send(other, 100);
+        rejecting.receive(stranger.context.self.address(), a.takePackets().getFirst());
+        a.receive(stranger.context.self.address(), rejecting.takePackets().getFirst());
+
+        a.send(stranger, 100);
+        assertThat(a.context.envelope.binding(a.takePackets().getFirst())).isEqualTo(Envelope.Binding.UNBOUND);
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.sim.scenario;
 
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
@@ -17,7 +18,7 @@ final class ExtremeValueMutator implements UnaryOperator<byte[]> {
     private final RandomGenerator random;
 
     ExtremeValueMutator(String cluster, RandomGenerator random) {
-        this.envelope = new Envelope(cluster, null, 0);
+        this.envelope = new Envelope(cluster, null, ProcessSecret.simulated(0));
         this.random = random;
     }
 

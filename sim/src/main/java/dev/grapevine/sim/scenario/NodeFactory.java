@@ -21,6 +21,7 @@ import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
+import dev.grapevine.wire.ProcessSecret;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -65,7 +66,7 @@ final class NodeFactory implements MachineFactory {
                 start.address(),
                 Tags.NONE,
                 keys,
-                start.random().nextLong(),
+                ProcessSecret.simulated(start.random().nextLong()),
                 settings,
                 rumors,
                 knownPeers instanceof NodeEvent.KnownPeersChanged(List<KnownPeer> peers) ? peers : List.of(),
