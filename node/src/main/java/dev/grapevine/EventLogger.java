@@ -12,6 +12,7 @@ import dev.grapevine.membership.MembershipEvent.Quarantined;
 import dev.grapevine.membership.MembershipEvent.Rejoined;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationEnded;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationStarted;
+import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.stack.NodeEvent.LagChanged;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
@@ -20,10 +21,13 @@ import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.engine.PacketsRejected;
+import dev.grapevine.transport.engine.PeerRefused;
 import dev.grapevine.transport.engine.TransportSettings;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -42,6 +46,7 @@ final class EventLogger {
     private static final long WINDOW_NANOS = 1_000_000_000;
     private static final long PATH_INTERVAL_NANOS = 10_000_000_000L;
     private static final int MAX_LINES_PER_WINDOW = 20;
+    private static final int MAX_REFUSALS = 256;
     private static final int MAX_NAMES_PER_LINE = 5;
 
     private record Line(Level level, String text) {}
@@ -52,6 +57,7 @@ final class EventLogger {
     private final ConcurrentLinkedQueue<Line> lines = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean writing = new AtomicBoolean();
     private final List<String> joined = new ArrayList<>();
+    private final Map<String, Long> refusals = new HashMap<>();
     private long windowNanos = System.nanoTime();
     private List<PathStatus> loggedPaths = List.of();
     private List<Reason> loggedPathReasons = List.of();
@@ -73,17 +79,22 @@ final class EventLogger {
     void started(Address bound, NodeSettings settings) {
         TransportSettings transport = settings.transport();
         boolean hasKey = settings.keys() != null;
+        boolean hasTls = transport.tls() != null;
+        String protection =
+                hasKey && (hasTls || transport.encryption() != EncryptionMode.ACCEPT) ? "encrypted" : "plaintext";
         write(
                 Level.INFO,
                 "listening on " + bound + (transport.mode() == TransportMode.TCP ? " (TCP only)" : "")
                         + (bound.equals(settings.address()) ? "" : ", advertising " + settings.address())
                         + ", cluster \"" + settings.cluster() + "\", "
-                        + (hasKey && transport.encryption() != EncryptionMode.ACCEPT ? "encrypted" : "plaintext"));
-        if (hasKey && transport.encryption() != EncryptionMode.REQUIRE)
+                        + (transport.dialsTls() ? "mutual TLS" : protection));
+        if (transport.encryption() != EncryptionMode.REQUIRE)
             write(
                     Level.WARN,
                     "encryption mode " + transport.encryption().name().toLowerCase(Locale.ROOT)
-                            + ": this node accepts plaintext, so its key keeps nobody out. Finish switching encryption on or off");
+                            + (hasTls
+                                    ? ": this node accepts peers without a certificate. Finish moving to TLS"
+                                    : ": this node accepts plaintext, so its key keeps nobody out. Finish switching encryption on or off"));
     }
 
     void onEvent(Event event) {
@@ -124,6 +135,8 @@ final class EventLogger {
                         "this process was paused for " + seconds(paused.pauseNanos())
                                 + " (GC, host suspension or CPU starvation)");
             case PacketsRejected rejected -> write(Level.WARN, message(rejected));
+            case PeerRefused refused -> warnOnce(refused.message());
+            case RuntimeEvent.TlsFailed failed -> warnOnce(failed.message());
             case TopicEvent.Lost lost ->
                 write(
                         Level.WARN,
@@ -156,6 +169,15 @@ final class EventLogger {
         }
     }
 
+    /** A refused peer tries again and again, so each sentence is written once a minute. */
+    private void warnOnce(String text) {
+        long now = System.nanoTime();
+        refusals.values().removeIf(writtenNanos -> now - writtenNanos > 60 * WINDOW_NANOS);
+        if (refusals.containsKey(text)) return;
+        if (refusals.size() < MAX_REFUSALS) refusals.put(text, now);
+        write(Level.WARN, text);
+    }
+
     void warn(Reason reason) {
         write(Level.WARN, reason.message());
     }
@@ -185,7 +207,8 @@ final class EventLogger {
         String problem = switch (rejected.reason()) {
             case UNKNOWN_KEY -> "encrypted with an unknown key";
             case DECRYPTION_FAILED -> "decryption failed (forged, corrupt or wrong key)";
-            case ENCRYPTION_MISMATCH -> "one side is encrypted and the other is plaintext";
+            case ENCRYPTION_MISMATCH -> "one side is encrypted and the other is plaintext, or only one requires TLS";
+            case IMPERSONATION -> "it claims the name of another member; put its certificate on the denylist";
             case OTHER_CLUSTER -> "different cluster name";
             case UNKNOWN_VERSION -> "unsupported protocol version";
             default -> "malformed (" + rejected.reason() + ")";

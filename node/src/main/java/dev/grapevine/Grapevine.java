@@ -6,6 +6,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -139,7 +140,11 @@ public final class Grapevine implements AutoCloseable {
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);
         this.rpc = new Rpc(handlers, new OwnerRequests(driver, handlers, rings, this::snapshot), decodingFailures);
         router.setInternalHandler(event -> {
-            if (event instanceof RequestReceived received) handlers.onRequestReceived(received);
+            if (event instanceof RequestReceived received)
+                handlers.onRequestReceived(
+                        received.session() == 0
+                                ? received.withIdentity(router.health().identity())
+                                : received);
             else if (event instanceof InspectionRequested request) inspections.onRequest(request);
             else if (event instanceof RingEvent ringEvent) rings.onEvent(ringEvent);
         });
@@ -589,6 +594,9 @@ public final class Grapevine implements AutoCloseable {
         listeners.addTo(metrics);
         metrics.put("decoding_failures", decodingFailures.count());
         NodeMetrics.collectHealth(health(), metrics);
+        PeerIdentity identity = router.health().identity();
+        if (identity != null)
+            metrics.put("certificate_remaining_millis", identity.notAfterMillis() - driver.epochMillis());
         return driver.read(() -> {
             NodeMetrics.collect(machine, metrics);
             return metrics;
@@ -884,7 +892,17 @@ public final class Grapevine implements AutoCloseable {
             return encryptionKey(NodeConfig.parseKey(Objects.requireNonNull(text, "encryptionKey must not be null")));
         }
 
-        /** Sets how a node with a key treats plaintext, to switch encryption on or off; the default is {@code REQUIRE}. */
+        /**
+         * Uses mutual TLS 1.3 between members, in place of an encryption key. Each member needs a certificate that is valid for
+         * both clients and servers, and TCP to the others. {@link #start} throws {@link IllegalArgumentException} if there is no
+         * certificate. A node whose certificate is invalid starts, says so in its health, and waits for a new one.
+         */
+        public Builder tls(TlsOptions options) {
+            config.tls = Objects.requireNonNull(options, "tls must not be null");
+            return this;
+        }
+
+        /** Sets the stage of switching encryption on or off, or of moving from a key to TLS; the default is {@code REQUIRE}. */
         public Builder encryptionMode(EncryptionMode mode) {
             config.transport =
                     config.transport.withEncryption(Objects.requireNonNull(mode, "encryptionMode must not be null"));

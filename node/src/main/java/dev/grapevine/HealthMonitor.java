@@ -2,13 +2,17 @@ package dev.grapevine;
 
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.StalenessTracker;
 import dev.grapevine.swim.Membership;
 import dev.grapevine.transport.PathChanged;
 import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.engine.PeerRefused;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,16 +28,19 @@ final class HealthMonitor {
     private final StalenessTracker staleness;
     private final long laggingAfterNanos;
     private final Supplier<@Nullable String> unresolvedName;
+    private final @Nullable TlsWatcher tls;
     private boolean isSilent; // these two are used only on the event loop
     private boolean havePathsChanged;
     private volatile Supplier<String> providerProblems = () -> "";
+    private volatile String refusal = ""; // the last on a connection that this node opened, since it last gained a peer
     private volatile long currentAsOfNanos;
     private volatile @Nullable Member conflicting;
     private volatile @Nullable Reason disconnected;
     private volatile List<PathStatus> degradedPaths = List.of();
 
     /** @param unresolvedName supplies the advertised name while it has no address; thread-safe */
-    HealthMonitor(NodeMachine machine, Supplier<@Nullable String> unresolvedName) {
+    HealthMonitor(NodeMachine machine, Supplier<@Nullable String> unresolvedName, @Nullable TlsWatcher tls) {
+        this.tls = tls;
         this.machine = machine;
         this.staleness = machine.staleness();
         this.laggingAfterNanos = staleness.laggingAfterNanos();
@@ -49,7 +56,12 @@ final class HealthMonitor {
         switch (event) {
             case MembershipEvent.Isolated isolated -> isSilent = true;
             case MembershipEvent.Rejoined rejoined -> isSilent = false;
-            case MembershipEvent.MemberChanged change -> havePathsChanged |= !degradedPaths.isEmpty();
+            case MembershipEvent.MemberChanged change -> {
+                havePathsChanged |= !degradedPaths.isEmpty();
+                if (change.member().status() == Status.ALIVE) refusal = "";
+            }
+            case PeerRefused refused when refused.isDialed() -> refusal = refused.message();
+            case RuntimeEvent.TlsFailed failed when failed.isDialed() -> refusal = failed.message();
             case PathChanged change -> havePathsChanged = true;
             default -> {}
         }
@@ -80,6 +92,12 @@ final class HealthMonitor {
         return conflicting != null;
     }
 
+    /** Returns what this node's certificate says; null without TLS. Thread-safe. */
+    @Nullable
+    PeerIdentity identity() {
+        return tls == null ? null : tls.identity();
+    }
+
     /** Returns the same list until a path changes. */
     List<PathStatus> degradedPaths() {
         return degradedPaths;
@@ -94,7 +112,9 @@ final class HealthMonitor {
         if (holder != null) reasons.add(HealthReasons.nameConflict(holder));
         Reason reason = disconnected;
         if (HealthReasons.NOT_JOINED.equals(reason)) reason = HealthReasons.notJoined(providerProblems.get());
-        if (reason != null) reasons.add(reason);
+        String refused = refusal;
+        if (reason != null) reasons.add(refused.isEmpty() ? reason : new Reason(reason.kind(), List.of(), refused));
+        if (tls != null) reasons.addAll(tls.reasons());
         if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
         String name = unresolvedName.get();
         if (name != null) reasons.add(HealthReasons.unresolved(name));

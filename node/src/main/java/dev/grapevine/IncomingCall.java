@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcCommand;
@@ -32,6 +33,11 @@ final class IncomingCall {
     @Nullable
     String key() {
         return received.key().isEmpty() ? null : received.key();
+    }
+
+    @Nullable
+    PeerIdentity identity() {
+        return received.identity();
     }
 
     byte[] copyOfPayload() {

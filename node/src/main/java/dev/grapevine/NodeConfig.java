@@ -50,6 +50,9 @@ final class NodeConfig {
     @Nullable
     EncryptionKeys keys;
 
+    @Nullable
+    TlsOptions tls;
+
     boolean allowPlaintext;
 
     @Nullable

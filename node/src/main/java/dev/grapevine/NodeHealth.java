@@ -37,6 +37,12 @@ public record NodeHealth(List<Reason> reasons, Duration staleness) {
         ISOLATED,
         /** The {@link NodeHealth#staleness} exceeds five probe intervals and five seconds. */
         STATE_LAGGING,
+        /** The node's own TLS settings refuse its certificate, for example because it has expired. */
+        CERTIFICATE_INVALID,
+        /** The node's certificate has less than a fifth of its lifetime left, and less than 30 days. */
+        CERTIFICATE_EXPIRING,
+        /** A changed certificate, key, CA or denylist cannot be used, so the node keeps the previous one. */
+        TLS_RELOAD_FAILED,
         /** The advertised host or interface name has no address yet, so the node advertises a local one. */
         ADDRESS_UNRESOLVED,
         /** Some members are reached only through another member. */

@@ -21,6 +21,7 @@ import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.engine.TransportSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -44,9 +45,15 @@ final class NodeLauncher {
     private static final String GENERATOR = "L64X128MixRandom";
 
     private final NodeConfig config;
+    private final @Nullable TlsWatcher tls;
+    private final TransportSettings transport;
 
     NodeLauncher(NodeConfig config) {
         this.config = config;
+        tls = config.tls == null
+                ? null
+                : new TlsWatcher(config.name, config.tls, config.transport.encryption() != EncryptionMode.ACCEPT);
+        transport = config.transport.withTls(tls == null ? null : tls.initialAdmission());
     }
 
     /** @param setup called with the node before any event is delivered; null for none */
@@ -59,6 +66,9 @@ final class NodeLauncher {
             if (binding.isSimulated() && config.executor != null)
                 throw new IllegalArgumentException(
                         "executor cannot be set in a simulation, which runs listeners in virtual time");
+            if (binding.isSimulated() && tls != null)
+                throw new IllegalArgumentException(
+                        "tls cannot be set in a simulation, since a handshake is not deterministic");
             for (String seed : config.seeds)
                 if (config.bind.port() == 0 && !binding.isSimulated() && !SeedParser.hasPort(seed))
                     throw new IllegalArgumentException(
@@ -78,6 +88,7 @@ final class NodeLauncher {
                 .maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS)
                 .maxBufferedBytes(MAX_BUFFERED_BYTES)
                 .readBytes(DriverSettings.MAX_READ_BYTES) // several batches, so that most need no reassembly
+                .tls(tls)
                 .listeners(config.executor);
     }
 
@@ -85,6 +96,7 @@ final class NodeLauncher {
         Address advertised = lookup == null ? fixedAddress(binding.address()) : lookup.initial();
         boolean isLocal = advertised.isLoopback() && (lookup == null || lookup.unresolvedName() == null);
         if (config.keys == null
+                && transport.acceptsPlaintext(false)
                 && !config.allowPlaintext
                 && !binding.isSimulated()
                 && !(binding.address().isLoopback() && isLocal)) {
@@ -92,7 +104,7 @@ final class NodeLauncher {
                     "a node on " + (lookup == null || config.advertised == null ? advertised : config.advertised)
                             + " needs an encryptionKey, or allowPlaintext to run unencrypted");
         }
-        if (config.keys == null && config.transport.encryption() != EncryptionMode.REQUIRE)
+        if (config.keys == null && tls == null && config.transport.encryption() != EncryptionMode.REQUIRE)
             throw new IllegalArgumentException("encryptionMode needs an encryptionKey");
         MembershipSettings membership = MembershipSettings.of(config.profile);
         if (config.probeInterval != null) membership = membership.probeInterval(config.probeInterval);
@@ -116,7 +128,7 @@ final class NodeLauncher {
                 new RumorSettings(periodNanos, config.fanout, config.gossipMode, false),
                 store == null ? List.of() : store.knownPeers(),
                 config.protocolsFor(binding.heapBytes()).withPersistState(store != null),
-                config.transport));
+                transport));
     }
 
     private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {
@@ -133,7 +145,8 @@ final class NodeLauncher {
             EventLogger logger = binding.isSimulated() ? null : new EventLogger(config.name);
             ListenerRegistry listeners =
                     new ListenerRegistry(config.name, settings.protocols().bufferBytes());
-            HealthMonitor health = new HealthMonitor(machine, () -> lookup == null ? null : lookup.unresolvedName());
+            HealthMonitor health =
+                    new HealthMonitor(machine, () -> lookup == null ? null : lookup.unresolvedName(), tls);
             EventRouter router =
                     new EventRouter(machine, listeners, health, store == null ? null : store::onEvent, logger);
             if (config.recording != null)
@@ -144,6 +157,7 @@ final class NodeLauncher {
             String unresolved = lookup == null ? null : lookup.unresolvedName();
             if (logger != null && unresolved != null) logger.warn(HealthReasons.unresolved(unresolved));
             driver = binding.run(hosted, driverSettings(), router);
+            if (tls != null) tls.watch(driver);
             if (config.inspectable) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.PeerIdentity;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -24,6 +25,14 @@ public final class Request<Q, R> {
     /** Returns the name of the member that sent the request. */
     public String sender() {
         return call.sender();
+    }
+
+    /**
+     * Returns what the certificate of the {@link #sender} says. It is empty without TLS, and if another member has relayed the
+     * request around a broken link, since that member could have forged it. Base authorization on this, not on the name.
+     */
+    public Optional<PeerIdentity> identity() {
+        return Optional.ofNullable(call.identity());
     }
 
     /** Returns the key passed to {@link RpcMethod#requestOwner}; empty if the request was addressed to this member by name. */

@@ -18,6 +18,13 @@ public sealed interface Input {
     /** A stream from {@link Effect.OpenStream} is connected. */
     record StreamConnected(long stream) implements Input {}
 
+    /**
+     * The driver has completed a mutual TLS handshake on this stream, before any {@link StreamBytes}. Those are plaintext.
+     *
+     * @param random 32 secret random bytes, from which the machine may derive keys
+     */
+    record StreamSecured(long stream, PeerIdentity peer, byte[] random) implements Input {}
+
     /** Bytes received on a stream, in order, in chunks of any size. */
     record StreamBytes(long stream, ByteBuffer bytes) implements Input {}
 

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.membership.Member;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -66,4 +67,14 @@ public interface ProtocolContext {
 
     /** Returns the size of the largest message that fits in one packet on any ordinary path, for batching. */
     int maxDatagramBytes();
+
+    /** Returns the certificate of the member that the message being handled has come from; null without TLS, or if it was relayed. */
+    default @Nullable PeerIdentity senderIdentity() {
+        return null;
+    }
+
+    /** Returns whether many small messages to one peer cost less if they are reliable, because those are batched. */
+    default boolean batchesReliable() {
+        return false;
+    }
 }

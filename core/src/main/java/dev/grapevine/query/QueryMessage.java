@@ -4,16 +4,18 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.NamesSender;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The query protocol's messages. They carry member names instead of addresses, so that a forged packet cannot redirect
  * a response.
  */
-public sealed interface QueryMessage extends Encodable {
+public sealed interface QueryMessage extends Encodable, NamesSender {
     /** Maximum size in bytes of a query's name. */
     int MAX_NAME_BYTES = 64;
 
@@ -99,5 +101,14 @@ public sealed interface QueryMessage extends Encodable {
      */
     static QueryMessage decode(ByteBuffer from) {
         return Examples.ALL.getFirst().visitFields(Fields.reader(from));
+    }
+
+    @Override
+    default @Nullable String senderName() {
+        return switch (this) {
+            case Request request -> request.relay().isEmpty() ? request.sender() : request.relay();
+            case Relay relay -> relay.request().sender();
+            default -> null; // a response may be relayed
+        };
     }
 }

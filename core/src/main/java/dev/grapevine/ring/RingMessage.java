@@ -6,11 +6,13 @@ import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.NamesSender;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A message of one ring: its 48-bit id, a type tag, and the fields of the body in the order of their declaration. */
-public record RingMessage(long ring, RingMessage.Body body) implements Encodable {
+public record RingMessage(long ring, RingMessage.Body body) implements Encodable, NamesSender {
     private static final List<Body> PROTOTYPES = List.of(
             new Claim("-", 0, 0, 0),
             new Grant("-", 0, 0, false, Slots.NONE),
@@ -300,5 +302,15 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                     counter(highestToken, f),
                     f.varint(waitMillis + 1, 0, (int) (Lease.PROMISE_NANOS / 1_000_000) + 2) - 1);
         }
+    }
+
+    @Override
+    public @Nullable String senderName() {
+        return switch (body) {
+            case Claim claim -> claim.member();
+            case Grant grant -> grant.member();
+            case Ready ready -> ready.member();
+            default -> null;
+        };
     }
 }

@@ -1,6 +1,8 @@
 package dev.grapevine.rpc;
 
 import dev.grapevine.core.Event;
+import dev.grapevine.core.PeerIdentity;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An RPC request arrived. The application responds with {@link RpcCommand.Respond}. Requests from one member arrive in
@@ -11,6 +13,7 @@ import dev.grapevine.core.Event;
  * @param key whose owner is addressed; empty if the request is addressed by member name
  * @param depth see {@link RpcCommand.Request#depth}
  * @param deadlineNanos when the sender times out, on this node's monotonic clock
+ * @param identity see {@link dev.grapevine.protocol.ProtocolContext#senderIdentity}; null for a request from this node itself
  */
 public record RequestReceived(
         String sender,
@@ -21,5 +24,10 @@ public record RequestReceived(
         String key,
         int depth,
         byte[] payload,
-        long deadlineNanos)
-        implements Event {}
+        long deadlineNanos,
+        @Nullable PeerIdentity identity)
+        implements Event {
+    public RequestReceived withIdentity(@Nullable PeerIdentity other) {
+        return new RequestReceived(sender, generation, session, id, handler, key, depth, payload, deadlineNanos, other);
+    }
+}

@@ -1,6 +1,7 @@
 package dev.grapevine.rpc;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.internal.DeadlineHeap.Alarm;
 import dev.grapevine.protocol.Protocol.Effect;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * receiver drops duplicates, and reorders frames within the best-effort window.
  */
 final class RpcChannel {
+    /** A frame, and the certificate of the member that it has come from directly. */
+    record Received(RpcMessage message, @Nullable PeerIdentity identity) {}
+
     /** A timer callback. It must reschedule or remove its own alarm. */
     interface TimerTask {
         void run(ProtocolContext context, List<Effect<RpcMessage>> effects);
@@ -49,6 +53,7 @@ final class RpcChannel {
     // MiB per peer's stream, and a socket's receive buffer holds the datagrams of a few peers.
     private static final long RELIABLE_WINDOW_BYTES = 1 << 20;
     private static final long BEST_EFFORT_WINDOW_BYTES = 32 << 10;
+    private static final int MIN_BATCH_FRAMES = 4; // in flight; one caller in each direction stays below it
     private static final long MAX_EARLY_BYTES = 2 * BEST_EFFORT_WINDOW_BYTES; // a window with its headers
 
     private static final long ACK_DELAY_NANOS = 20_000_000;
@@ -73,9 +78,9 @@ final class RpcChannel {
     private final Alarm<TimerTask> alarm = new Alarm<>(this::flush);
     private final Deque<Frame> unsent = new ArrayDeque<>();
     private final Deque<Frame> unacked = new ArrayDeque<>();
-    private final Map<Long, RpcMessage> early = new HashMap<>(); // by sequence: received after a gap; never iterated
+    private final Map<Long, Received> early = new HashMap<>(); // by sequence: received after a gap; never iterated
     private long earlyBytes;
-    private @Nullable Body inSequence; // until it is polled
+    private @Nullable Received inSequence; // until it is polled
     private long lastSequence;
     private long lastAccepted;
     private long inFlightBytes;
@@ -137,6 +142,9 @@ final class RpcChannel {
         long now = context.nowNanos();
         if (unacked.isEmpty()) {
             isReliable = now < fallbackUntilNanos;
+        } else if (unacked.size() >= MIN_BATCH_FRAMES && context.batchesReliable()) {
+            fallbackUntilNanos = Math.max(fallbackUntilNanos, now + MIN_FALLBACK_NANOS);
+            if (!isReliable) retransmitReliably();
         } else if (!isReliable && now - unacked.element().sentNanos >= ACK_TIMEOUT_NANOS) {
             fallbackNanos = Math.clamp(2 * fallbackNanos, MIN_FALLBACK_NANOS, MAX_FALLBACK_NANOS);
             fallbackUntilNanos = now + fallbackNanos;
@@ -236,29 +244,28 @@ final class RpcChannel {
      * Takes a frame. One that has overtaken its predecessor is kept if there is room, and otherwise left to be
      * retransmitted after the gap.
      */
-    void receive(RpcMessage message, long nowNanos) {
+    void receive(RpcMessage message, @Nullable PeerIdentity identity, long nowNanos) {
         isPeerReliable = message.isReliable();
         ackDueNanos = Math.min(ackDueNanos, nowNanos + ACK_DELAY_NANOS);
         if (message.sequence() <= lastAccepted || early.containsKey(message.sequence())) return;
-        if (message.sequence() == lastAccepted + 1) inSequence = message.body();
+        if (message.sequence() == lastAccepted + 1) inSequence = new Received(message, identity);
         else if (earlyBytes + message.sizeBytes() <= MAX_EARLY_BYTES) {
-            early.put(message.sequence(), message);
+            early.put(message.sequence(), new Received(message, identity));
             earlyBytes += message.sizeBytes();
         }
     }
 
     /** Returns the next frame in sequence; null if it has not arrived. */
     @Nullable
-    Body poll() {
-        Body body = inSequence;
+    Received poll() {
+        Received next = inSequence;
         inSequence = null;
-        if (body == null) {
-            RpcMessage kept = early.isEmpty() ? null : early.remove(lastAccepted + 1);
-            if (kept == null) return null;
-            earlyBytes -= kept.sizeBytes();
-            body = kept.body();
+        if (next == null) {
+            next = early.isEmpty() ? null : early.remove(lastAccepted + 1);
+            if (next == null) return null;
+            earlyBytes -= next.message.sizeBytes();
         }
         lastAccepted++;
-        return body;
+        return next;
     }
 }

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.NamesSender;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -20,7 +21,7 @@ import java.util.List;
  */
 public record RpcMessage(
         String from, Session session, Session to, boolean isReliable, long sequence, long ack, Body body)
-        implements Encodable {
+        implements Encodable, NamesSender {
     /** Maximum payload size of a request or response. */
     public static final int MAX_PAYLOAD_BYTES = 16 << 20;
 
@@ -98,5 +99,10 @@ public record RpcMessage(
      */
     public static RpcMessage decode(ByteBuffer from) {
         return new RpcMessage("", SESSION, SESSION, false, 0, 0, BODIES.getFirst()).visitFields(Fields.reader(from));
+    }
+
+    @Override
+    public String senderName() {
+        return from;
     }
 }

@@ -3,6 +3,7 @@ package dev.grapevine.rpc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.DeadlineHeap;
@@ -163,7 +164,13 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Body.Request body =
                 new Body.Request(id, request.handler(), request.key(), millis, request.depth(), request.payload());
         if (channel == null) {
-            onRequest(null, new Key(member.name(), new Session(member.generation(), 0), id), body, context, effects);
+            onRequest(
+                    null,
+                    new Key(member.name(), new Session(member.generation(), 0), id),
+                    body,
+                    null,
+                    context,
+                    effects);
             return;
         }
         enqueue(channel, body, request.payload().length, deadlineNanos, context, effects);
@@ -222,6 +229,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             @Nullable RpcChannel channel,
             Key key,
             Body.Request request,
+            @Nullable PeerIdentity identity,
             ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
         Caller caller = new Caller(key.sender(), request.handler());
@@ -248,7 +256,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                 request.key(),
                 request.depth(),
                 request.payload(),
-                deadlineNanos)));
+                deadlineNanos,
+                identity)));
     }
 
     private void respond(
@@ -350,16 +359,24 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             return;
         }
         if (message.to().number() > 0) channel.onAck(message.ack());
-        if (message.sequence() > 0) channel.receive(message, context.nowNanos());
-        for (Body body; (body = channel.poll()) != null; ) onAccepted(channel, body, context, effects);
+        if (message.sequence() > 0) channel.receive(message, context.senderIdentity(), context.nowNanos());
+        for (RpcChannel.Received frame; (frame = channel.poll()) != null; )
+            onAccepted(channel, frame, context, effects);
         channel.flush(context, effects);
     }
 
-    private void onAccepted(RpcChannel channel, Body body, ProtocolContext context, List<Effect<RpcMessage>> effects) {
-        switch (body) {
+    private void onAccepted(
+            RpcChannel channel, RpcChannel.Received frame, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+        switch (frame.message().body()) {
             case Body.Empty() -> {}
             case Body.Request request ->
-                onRequest(channel, new Key(channel.peer, channel.peerSession, request.id()), request, context, effects);
+                onRequest(
+                        channel,
+                        new Key(channel.peer, channel.peerSession, request.id()),
+                        request,
+                        frame.identity(),
+                        context,
+                        effects);
             case Body.Response(long id, RpcStatus status, byte[] payload) -> {
                 OutgoingRequest request = outgoing.get(id);
                 if (request != null && request.member().equals(channel.peer)) complete(id, status, payload, effects);

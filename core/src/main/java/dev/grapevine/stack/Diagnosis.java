@@ -41,7 +41,7 @@ public record Diagnosis(int id, Body body) implements Encodable {
             new CheckBack(0, 1),
             new CheckPeers(0, List.of()),
             new Rejected(),
-            new Identity("-", 0, List.of(), ANY, "", 0, TransportSettings.DEFAULT, false, false, false),
+            new Identity("-", 0, List.of(), ANY, "", 0, TransportSettings.DEFAULT, false, false, false, false),
             new Peers(List.of(), 0),
             new Paths(List.of()));
 
@@ -91,7 +91,8 @@ public record Diagnosis(int id, Body body) implements Encodable {
             TransportSettings transport,
             boolean hasKey,
             boolean isJoining,
-            boolean hasNameConflict)
+            boolean hasNameConflict,
+            boolean hasTls)
             implements Response {}
 
     /**
@@ -174,10 +175,12 @@ public record Diagnosis(int id, Body body) implements Encodable {
                                 identity.transport.maxPacketBytes(),
                                 TransportSettings.MIN_PACKET_BYTES,
                                 TransportSettings.MAX_PACKET_BYTES),
-                        f.enumValue(identity.transport.encryption(), List.of(EncryptionMode.values()))),
+                        f.enumValue(identity.transport.encryption(), List.of(EncryptionMode.values())),
+                        null),
                 f.flag(identity.hasKey),
                 f.flag(identity.isJoining),
-                f.flag(identity.hasNameConflict));
+                f.flag(identity.hasNameConflict),
+                f.hasMore(identity.hasTls) && f.flag(identity.hasTls));
     }
 
     private static PathStatus visit(PathStatus path, Fields f) {

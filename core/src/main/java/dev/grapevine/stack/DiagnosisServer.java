@@ -82,7 +82,8 @@ final class DiagnosisServer {
                 settings.transport(),
                 settings.keys() != null,
                 membership.isJoining(),
-                membership.conflictingMember() != null);
+                membership.conflictingMember() != null,
+                settings.transport().tls() != null);
     }
 
     private Body peers(int offset, int maxBytes) {

@@ -9,6 +9,7 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.OpenRing;
@@ -18,12 +19,14 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.WallClock;
 import dev.grapevine.query.QueryCommand;
+import dev.grapevine.query.QueryMessage;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.ring.RingProtocol;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateReplica;
+import dev.grapevine.swim.Handshakes;
 import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.Membership;
@@ -36,6 +39,8 @@ import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.engine.Delivery;
 import dev.grapevine.transport.engine.Source;
+import dev.grapevine.transport.engine.TlsCommand;
+import dev.grapevine.transport.engine.TlsPeer;
 import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.transport.engine.TransportHost;
 import dev.grapevine.transport.engine.TypedMessage;
@@ -133,6 +138,9 @@ public final class NodeMachine implements Machine {
                 self,
                 new Host());
         membership.setUsesTcp(transport::usesTcp);
+        if (settings.transport().dialsTls())
+            membership.setHandshakes(new Handshakes(
+                    transport::handshakeEndNanos, transport::lastHandshakeEndNanos, Transport.HANDSHAKE_TIMEOUT_NANOS));
         protocols = new ProtocolDispatcher(settings, random);
         diagnoses = new DiagnosisServer(settings, membership, transport);
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
@@ -229,6 +237,10 @@ public final class NodeMachine implements Machine {
             switch (command) {
                 case MemberCommand memberCommand -> onCommand(id, memberCommand);
                 case CheckPath check -> transport.checkPath(id, check);
+                case TlsCommand tls -> {
+                    transport.onCommand(tls);
+                    context.complete(id, NodeCommand.Done.DONE);
+                }
                 case NodeCommand nodeCommand -> {
                     onCommand(nodeCommand);
                     context.complete(id, NodeCommand.Done.DONE);
@@ -253,6 +265,7 @@ public final class NodeMachine implements Machine {
                 || command instanceof MemberCommand.Leave
                 || command instanceof Drain.Start
                 || command instanceof CheckPath
+                || command instanceof TlsCommand
                 || command instanceof MemberCommand.SetAddress
                 || command instanceof MemberCommand.SetListenAddresses
                 || command instanceof NodeCommand.RespondToInspection);
@@ -351,6 +364,11 @@ public final class NodeMachine implements Machine {
         @Override
         public void onMessage(TypedMessage typed, Source from) {
             switch (typed.message()) {
+                case Encodable message
+                when from.isTool() && !(message instanceof Diagnosis || message instanceof Inspection.Request) ->
+                    transport.reject(from);
+                case QueryMessage.Relay relay
+                when transport.wouldUpgrade() -> {} // the other relays may be in the sender's stage
                 case Message.Join join when !from.isValidated() -> {} // the source address may be spoofed
                 case Message message ->
                     toMembership(new Membership.Input.Received(
@@ -360,7 +378,12 @@ public final class NodeMachine implements Machine {
                     if (from.exchange() != 0)
                         context.publish(new NodeEvent.InspectionRequested(from.exchange(), member));
                 }
-                case Encodable message -> protocols.onMessage(typed.type(), from.sender(), message, context);
+                case Encodable message
+                when transport.claimsOtherAddress(from) -> transport.reject(from); // until membership says who is there
+                case Encodable message -> {
+                    context.sender = from.peer();
+                    protocols.onMessage(typed.type(), from.sender(), message, context);
+                }
             }
         }
 
@@ -387,6 +410,11 @@ public final class NodeMachine implements Machine {
         @Override
         public int receiverTag(Address address) {
             return membership.nameTagAt(address);
+        }
+
+        @Override
+        public boolean isMember() {
+            return true;
         }
 
         @Override
@@ -431,7 +459,7 @@ public final class NodeMachine implements Machine {
             }
             case Membership.Effect.SendByStream(Address to, int sequence, Message message, long timeoutNanos) -> {
                 if (!(message instanceof Message.Join)) transport.exchange(to, sequence, typed(message), timeoutNanos);
-                else if (settings.transport().mode() != TransportMode.TCP) // otherwise it has gone that way already
+                else if (!joinsOverTcp()) // otherwise it has gone that way already
                 transport.sendToAnyProcess(to, typed(message), true);
             }
             case Membership.Effect.DirectProbeFailed(Address peer) -> transport.verifyPath(peer);
@@ -456,11 +484,16 @@ public final class NodeMachine implements Machine {
         }
     }
 
+    private boolean joinsOverTcp() {
+        return settings.transport().mode() == TransportMode.TCP
+                || settings.transport().dialsTls();
+    }
+
     private void send(Route to, Message message) {
         if (to.stream() != 0) {
             transport.reply(to.stream(), typed(message));
         } else if (message instanceof Message.Join) {
-            transport.sendToAnyProcess(to.address(), typed(message), false);
+            transport.sendToAnyProcess(to.address(), typed(message), joinsOverTcp());
         } else {
             // A ping without a digest is part of a bulk check or is relayed for another node.
             if (message instanceof Message.Ping ping && ping.digest() != 0)
@@ -485,6 +518,7 @@ public final class NodeMachine implements Machine {
         private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
         private long snapshotVersion = -1;
         private long snapshotNanos;
+        private @Nullable TlsPeer sender;
 
         void begin(long nowNanos, Effects effects) {
             this.nowNanos = nowNanos;
@@ -530,6 +564,16 @@ public final class NodeMachine implements Machine {
         @Override
         public int liveMembers() {
             return membership.liveMembers();
+        }
+
+        @Override
+        public @Nullable PeerIdentity senderIdentity() {
+            return sender == null ? null : sender.identity();
+        }
+
+        @Override
+        public boolean batchesReliable() {
+            return transport.batchesReliable(membership.liveMembers());
         }
 
         @Override

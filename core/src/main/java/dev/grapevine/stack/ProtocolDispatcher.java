@@ -40,7 +40,6 @@ import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicMessage;
 import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.topic.TopicSettings;
-import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.engine.Delivery;
 import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.wire.Encodable;
@@ -232,7 +231,7 @@ final class ProtocolDispatcher {
                 body -> TreeBroadcast.Message.decode(body, this::decodeBroadcast),
                 new TreeBroadcast(
                         2 * stateSettings.gossipBytesPerSecond(), // a relay sends several copies
-                        settings.keys() == null || settings.transport().encryption() != EncryptionMode.REQUIRE));
+                        settings.transport().acceptsPlaintext(settings.keys() != null)));
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
         staleness = new Runner<>(
                 "staleness",

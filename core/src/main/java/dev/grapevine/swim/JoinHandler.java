@@ -114,11 +114,14 @@ final class JoinHandler {
             return;
         }
         boolean isRetry = !needsNewGeneration && row >= 0 && existing.generation() == joiner.generation();
+        // With TLS every join comes on a stream, and a table for each would cost the seed O(N²) in a mass join.
+        boolean isFallback = from.isStream()
+                && !(context.handshakes.usesTls() && context.table.live() > MemberAnnouncer.SMALL_CLUSTER);
         if (needsNewGeneration)
             admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
         else if (batches.getOrDefault(Kind.JOINED, Map.of()).containsKey(joiner.name()))
             addToBatch(Kind.JOINED, joiner, context.nowNanos); // an impatient joiner must not bypass its group
-        else if (isRetry || from.isStream()) {
+        else if (isRetry || isFallback) {
             // The table may still be in flight.
             long sentNanos =
                     isRetry && existing.isLive() ? context.table.provenance(row).atNanos() : Long.MIN_VALUE / 2;

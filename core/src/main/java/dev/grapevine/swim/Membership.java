@@ -111,6 +111,8 @@ public final class Membership {
     private boolean started;
     private boolean leaving;
     private boolean left;
+    private long leaveNanos;
+    private long leaveGossipNanos;
 
     /** Creates the machine for {@code self}, a live member. {@code random} must belong to this node alone. */
     public Membership(Member self, MembershipSettings settings, RandomGenerator random) {
@@ -235,6 +237,11 @@ public final class Membership {
                 case Timer.AnnounceDue(Message.Announce.Kind kind) -> joinHandler.flushBatch(kind);
                 case Timer.OverlayDue() -> view.tick();
                 case Timer.LeaveEnd() -> {
+                    long endNanos = context.handshakes.allSentNanos(leaveNanos) + leaveGossipNanos;
+                    if (endNanos > context.nowNanos) {
+                        context.timers.set(due, endNanos);
+                        continue;
+                    }
                     left = true;
                     context.effects.add(new Effect.LeaveDone());
                     return;
@@ -261,7 +268,9 @@ public final class Membership {
         int rounds = view.beginLeave();
         self.announceLeave();
         if (context.table.live() == 0) rounds = 0; // no peers to notify
-        context.timers.set(new Timer.LeaveEnd(), context.nowNanos + rounds * context.settings.gossipIntervalNanos());
+        leaveNanos = context.nowNanos;
+        leaveGossipNanos = rounds * context.settings.gossipIntervalNanos();
+        context.timers.set(new Timer.LeaveEnd(), leaveNanos + leaveGossipNanos);
     }
 
     private void onPause(long pauseNanos) {
@@ -341,6 +350,11 @@ public final class Membership {
     /** Tells the failure detector to which addresses its direct probes take TCP, for its evidence. */
     public void setUsesTcp(Predicate<Address> usesTcp) {
         prober.setUsesTcp(usesTcp);
+    }
+
+    /** Makes probes and a leave wait for TLS handshakes. */
+    public void setHandshakes(Handshakes handshakes) {
+        context.handshakes = handshakes;
     }
 
     /** Returns a counter that changes whenever the result of {@link #members} changes. */

@@ -34,6 +34,7 @@ final class MembershipContext {
     /** This node's own row. */
     final MemberState self;
 
+    Handshakes handshakes = Handshakes.NONE;
     long nowNanos;
     List<Effect> effects = new ArrayList<>();
     /** When the table last changed in a way that must spread. */

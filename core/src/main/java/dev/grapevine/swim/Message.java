@@ -6,13 +6,14 @@ import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.ProbeType;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.NamesSender;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of the membership protocol. Layouts: {@code docs/explanation/protocols/native.md}. */
-public sealed interface Message extends Encodable {
+public sealed interface Message extends Encodable, NamesSender {
     @Override
     default Message visitFields(Fields f) {
         return MessageCodec.visitFields(this, f, UnaryOperator.identity());
@@ -208,5 +209,11 @@ public sealed interface Message extends Encodable {
             confirmers = List.copyOf(confirmers);
             probes = List.copyOf(probes);
         }
+    }
+
+    @Override
+    default @Nullable String senderName() {
+        if (this instanceof Join join) return join.self().name();
+        return this instanceof Overlay overlay ? overlay.self().name() : null;
     }
 }

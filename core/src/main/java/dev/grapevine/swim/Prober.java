@@ -230,6 +230,11 @@ final class Prober {
             else fail(probe);
             return;
         }
+        long sentNanos = context.handshakes.sentNanos(probe.target.address(), probe.startedNanos);
+        if (sentNanos > probe.startedNanos && sentNanos + timeout(probe.state) > context.nowNanos) {
+            context.timers.set(new Timer.ProbeTimeout(sequence), sentNanos + timeout(probe.state));
+            return;
+        }
         probe.udpTimedOut = true;
         probe.timeoutRestarted = false;
         observe(probe, usesTcp.test(probe.target.address()) ? ProbeType.TCP : ProbeType.UDP, "", ProbeResult.TIMEOUT);
@@ -408,9 +413,10 @@ final class Prober {
         boolean wasPaused = probe.tcpAccepted
                 && context.nowNanos - probe.startedNanos > 2 * context.settings.maxProbeTimeoutNanos();
         if (isDirect && !wasPaused) {
-            rtt.addSample(context.nowNanos - probe.startedNanos);
-            state.rttMicros = RttEstimator.smooth(state.rttMicros, context.nowNanos - probe.startedNanos);
-            context.effects.add(new Membership.Effect.RttMeasured(state.member, context.nowNanos - probe.startedNanos));
+            long rttNanos = context.nowNanos - context.handshakes.sentNanos(probe.target.address(), probe.startedNanos);
+            rtt.addSample(rttNanos);
+            state.rttMicros = RttEstimator.smooth(state.rttMicros, rttNanos);
+            context.effects.add(new Membership.Effect.RttMeasured(state.member, rttNanos));
         }
         if (type == ProbeType.INDIRECT && !probe.tcpAccepted)
             provenRelay = probe.relays.get(relayAt(probe, from.address()));
@@ -458,8 +464,14 @@ final class Prober {
     // ---- probed by others ----
 
     void onPing(Message.Ping ping, Route from, boolean leaving, AntiEntropy antiEntropy) {
-        if (leaving) return;
         Member self = context.self.member;
+        if (leaving) { // the gossip about it may still wait for handshakes
+            if (context.handshakes.usesTls())
+                context.send(
+                        from,
+                        new Message.Update.Left(self.name(), self.generation(), self.incarnation(), self.name(), 0));
+            return;
+        }
         if (ping.target() != 0 && ping.target() != MemberHashes.identityTag(self)) {
             // The ping was meant for an earlier process at this address. Reply with the current identity.
             context.send(from, new Message.MemberRecord(self));

@@ -12,7 +12,6 @@ import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
-import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
@@ -42,6 +41,9 @@ public final class Envelope {
     /** Size of the GCM tag that follows an encrypted body. */
     public static final int TAG_BYTES = 12;
 
+    /** The header of a datagram with a pairwise key, up to its counter. */
+    public static final int PAIRWISE_PREFIX_BYTES = 14;
+
     /** What an encrypted packet is bound to. */
     public enum Binding {
         /** The receiving member's identity. */
@@ -50,13 +52,14 @@ public final class Envelope {
         UNBOUND,
         /** The salt of the packet that it replies to. */
         REPLY,
-        /** A position in one TCP connection. */
+        /** A position in one TCP connection. A datagram with this binding has a pairwise key, and a session id for its salt. */
         STREAM
     }
 
     private static final int VERSION = 0x10;
     private static final int ENCRYPTED_FLAG = 8;
     private static final int HANDSHAKE_FLAG = 4;
+    private static final int PAIRWISE_FLAGS = VERSION | ENCRYPTED_FLAG | Binding.STREAM.ordinal();
     private static final int CHECKSUM_OFFSET = 3;
     private static final int SALT_OFFSET = 4;
     private static final int COUNTER_OFFSET = 10;
@@ -192,12 +195,17 @@ public final class Envelope {
             renewSalt(0);
             counter = 1;
         }
+        packet.put(start + 3, (byte) key.id());
+        encrypt(packet, start, keyOf(key, salt), salt, counter, boundTo);
+    }
+
+    private void encrypt(ByteBuffer packet, int start, SecretKey key, long salt, int counter, long boundTo) {
         byte[] bytes = packet.array();
         int body = start + ENCRYPTED_HEADER_BYTES;
         int offset = packet.arrayOffset() + body;
         int length = packet.position() - body;
         long content = Hash.of(contentSeed, bytes, offset, length);
-        packet.put(start + 3, (byte) key.id()).putShort(start + SALT_OFFSET, (short) (salt >>> 32));
+        packet.putShort(start + SALT_OFFSET, (short) (salt >>> 32));
         packet.putInt(start + SALT_OFFSET + 2, (int) salt).putInt(start + COUNTER_OFFSET, counter);
         packet.putLong(start + COUNTER_OFFSET + 4, secret.derive(Purpose.NONCE, counter, boundTo, content));
         try {
@@ -329,13 +337,13 @@ public final class Envelope {
         for (EncryptionKeys.Key key : ring.keys()) {
             if (key.id() != id) continue;
             hasKeyWithId = true;
-            if (decrypt(packet, start, length, key, boundTo))
+            if (decrypt(packet, start, length, keyOf(key, salt(packet)), boundTo))
                 return decryptedView.limit(length - TAG_BYTES).position(0);
         }
         throw new MalformedPacketException(hasKeyWithId ? Reason.DECRYPTION_FAILED : Reason.UNKNOWN_KEY, start + 3);
     }
 
-    private boolean decrypt(ByteBuffer packet, int start, int length, EncryptionKeys.Key key, long boundTo) {
+    private boolean decrypt(ByteBuffer packet, int start, int length, SecretKey key, long boundTo) {
         if (decrypted.length < length) {
             decrypted = new byte[Math.max(2048, Integer.highestOneBit(length) << 1)];
             decryptedView = ByteBuffer.wrap(decrypted);
@@ -355,6 +363,28 @@ public final class Envelope {
         } finally {
             decryptedView.clear();
         }
+    }
+
+    // ---- pairwise keys
+
+    /** Returns whether a datagram's header claims a pairwise key, and has the session id. The packet need not be valid. */
+    public static boolean claimsPairwiseKey(ByteBuffer packet) {
+        return packet.remaining() >= PAIRWISE_PREFIX_BYTES && packet.get(packet.position()) == PAIRWISE_FLAGS;
+    }
+
+    /** Writes a whole datagram to an empty heap buffer. {@code counter} is not 0, and new for this key. */
+    public void encryptPairwise(ByteBuffer body, SecretKey key, long session, int counter, ByteBuffer packet) {
+        packet.put((byte) PAIRWISE_FLAGS).putShort(clusterTag).put((byte) 0);
+        encrypt(packet.position(ENCRYPTED_HEADER_BYTES).put(body), 0, key, session, counter, 0);
+    }
+
+    /** Like {@link #body(ByteBuffer)}, with a pairwise key. */
+    public ByteBuffer decryptPairwise(ByteBuffer packet, SecretKey key) {
+        Wire.require(packet, ENCRYPTED_OVERHEAD_BYTES);
+        int length = packet.remaining() - ENCRYPTED_HEADER_BYTES;
+        if (!decrypt(packet, packet.position(), length, key, 0))
+            throw new MalformedPacketException(Reason.DECRYPTION_FAILED, packet.position());
+        return decryptedView.limit(length - TAG_BYTES).position(0);
     }
 
     // ---- stream hello
@@ -381,13 +411,12 @@ public final class Envelope {
     // ---- sending and receiving
 
     // Initializes the cipher. The JDK allocates an engine per packet, the only allocation on this path.
-    private Cipher cipher(int mode, EncryptionKeys.Key key, ByteBuffer packet, int start, long boundTo)
+    private Cipher cipher(int mode, SecretKey key, ByteBuffer packet, int start, long boundTo)
             throws GeneralSecurityException {
         Cipher gcm = cipher;
         if (gcm == null) cipher = gcm = Cipher.getInstance("AES/GCM/NoPadding");
         packet.get(start + COUNTER_OFFSET, nonce);
-        long salt = packet.getLong(start + SALT_OFFSET) >>> 16;
-        gcm.init(mode, keyOf(key, salt), new GCMParameterSpec(TAG_BYTES * 8, nonce));
+        gcm.init(mode, key, new GCMParameterSpec(TAG_BYTES * 8, nonce));
         gcm.updateAAD(clusterHash);
         packet.get(start, header, 0, ENCRYPTED_HEADER_BYTES);
         ByteBuffer.wrap(header).putLong(ENCRYPTED_HEADER_BYTES, boundTo);
@@ -396,14 +425,11 @@ public final class Envelope {
     }
 
     @SuppressWarnings("ReferenceEquality") // a keyring reuses its key instances
-    private SecretKey keyOf(EncryptionKeys.Key key, long salt) throws GeneralSecurityException {
+    private SecretKey keyOf(EncryptionKeys.Key key, long salt) {
         int slot = (int) Hash.mix(salt) & KEY_CACHE_SIZE - 1;
         SaltKey cached = saltKeys[slot];
         if (cached != null && cached.salt == salt && cached.master == key) return cached.secret;
-        Mac mac = Mac.getInstance("HmacSHA256");
-        mac.init(key.secret());
-        SecretKey derived = new SecretKeySpec(
-                mac.doFinal(ByteBuffer.allocate(8).putLong(salt).array()), "AES");
+        SecretKey derived = new SecretKeySpec(Hash.hmac(key.secret().getEncoded(), salt), "AES");
         saltKeys[slot] = new SaltKey(key, salt, derived);
         return derived;
     }

@@ -2,9 +2,13 @@ package dev.grapevine.wire;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Non-cryptographic 64-bit hashes that are stable across nodes and JVMs: FNV-1a over UTF-16 units with the SplitMix64
@@ -60,6 +64,17 @@ public final class Hash {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("SHA-256 is not available", e);
+        }
+    }
+
+    /** Derives 32 bytes from a key: HMAC-SHA-256 (RFC 2104) of the eight bytes of {@code label}. */
+    public static byte[] hmac(byte[] key, long label) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
+            return mac.doFinal(ByteBuffer.allocate(Long.BYTES).putLong(label).array());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every JDK has HMAC-SHA-256", e);
         }
     }
 }

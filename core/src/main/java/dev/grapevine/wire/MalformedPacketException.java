@@ -33,7 +33,9 @@ public final class MalformedPacketException extends RuntimeException {
         /** The packet is a duplicate, or older than the replay window. */
         REPLAYED,
         /** The packet is plaintext in an encrypted cluster, or the reverse. */
-        ENCRYPTION_MISMATCH
+        ENCRYPTION_MISMATCH,
+        /** A message from a TLS peer claims the name of another member. */
+        IMPERSONATION
     }
 
     private final Reason reason;

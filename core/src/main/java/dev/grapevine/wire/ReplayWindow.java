@@ -99,4 +99,9 @@ public final class ReplayWindow {
         senders.clear();
         active.clear();
     }
+
+    /** Removes one sender, none of whose packets can be decrypted any more. */
+    public void remove(long salt) {
+        senders.remove(salt);
+    }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Input;
 import dev.grapevine.internal.DeadlineHeap;
@@ -24,23 +25,32 @@ final class Connection implements LoopHandler {
     private final DeadlineHeap.Alarm<LoopHandler> alarm = new DeadlineHeap.Alarm<>(this);
     private final ArrayDeque<ByteBuffer> sendBuffer = new ArrayDeque<>();
     private @Nullable SelectionKey key;
+    private @Nullable TlsStream tls;
     private long bufferedBytes;
     private long lastActivityNanos;
     private boolean connecting;
     private boolean halfCloseRequested; // the machine requested a half-close
     private boolean outputShutDown; // output is shut down
     private boolean peerEnded;
-    private boolean closing; // the machine requested a close
+    private volatile boolean closing; // the machine or TLS requested a close
     private boolean detached; // the machine gets no more inputs for this connection
     private boolean drainedReported;
 
-    Connection(TcpSockets transport, long id, SocketChannel channel, boolean connecting) {
+    Connection(TcpSockets transport, long id, SocketChannel channel, Address remote, boolean connecting) {
         this.transport = transport;
         this.loop = transport.runner().loop();
         this.id = id;
         this.channel = channel;
         this.connecting = connecting;
         this.lastActivityNanos = loop.nowNanos();
+        StreamTls settings = transport.runner().settings().tls;
+        if (settings != null && (id < 0 || settings.dials()))
+            tls = new TlsStream(this, transport.runner(), settings, id, remote);
+    }
+
+    /** Returns whether it has neither failed nor been asked to close. Thread-safe. */
+    boolean isOpen() {
+        return !closing && channel.isOpen();
     }
 
     void register() throws IOException {
@@ -75,7 +85,14 @@ final class Connection implements LoopHandler {
     }
 
     void write(ByteBuffer bytes) {
+        if (tls != null && closing) return; // the machine may not have heard of it yet
         if (closing || halfCloseRequested) throw new IllegalStateException("stream " + id + ": write after close");
+        if (tls != null) tls.write(bytes);
+        else writeRaw(bytes);
+    }
+
+    void writeRaw(ByteBuffer bytes) {
+        if (!isOpen()) return;
         int sizeBytes = bytes.remaining();
         if (!connecting && sendBuffer.isEmpty() && !send(bytes)) return;
         if (bytes.hasRemaining()) {
@@ -90,12 +107,14 @@ final class Connection implements LoopHandler {
     }
 
     void end() {
+        if (tls != null) tls.flush();
         halfCloseRequested = true;
         if (!connecting && sendBuffer.isEmpty()) shutOutput();
     }
 
     void close() {
-        if (closing) return;
+        if (tls != null) tls.flush();
+        if (!isOpen()) return;
         closing = true;
         if (connecting || sendBuffer.isEmpty()) finishClose();
         else updateInterestOps();
@@ -111,8 +130,13 @@ final class Connection implements LoopHandler {
         connecting = false;
         lastActivityNanos = loop.nowNanos();
         scheduleIdleTimeout();
-        transport.runner().deliver(new Input.StreamConnected(id));
+        onConnected();
         if (channel.isOpen()) flush();
+    }
+
+    void onConnected() {
+        if (tls != null) tls.onConnected();
+        else transport.runner().deliver(new Input.StreamConnected(id));
     }
 
     /** Writes the buffered bytes, then performs a requested half-close or close. */
@@ -153,9 +177,12 @@ final class Connection implements LoopHandler {
         ByteBuffer received = loop.received();
         int readBytes = transport.runner().settings().readBytes;
         for (int i = 0; i < READ_BATCH; i++) {
+            if (isPaused()) return;
+            received.clear().limit(readBytes);
+            if (tls != null && !closing) received.put(tls.partialRecord());
             int count;
             try {
-                count = channel.read(received.clear().limit(readBytes));
+                count = channel.read(received);
             } catch (IOException e) {
                 if (detached) discard();
                 else fail(CloseReason.RESET);
@@ -169,8 +196,12 @@ final class Connection implements LoopHandler {
             if (closing) continue; // discarded
             lastActivityNanos = loop.nowNanos();
             transport.runner().counters().add(Counter.TCP_BYTES_IN, count);
-            transport.runner().deliver(new Input.StreamBytes(id, received.flip()));
-            if (!channel.isOpen() || count < readBytes) return;
+            boolean mayHaveMore = !received.hasRemaining();
+            received.flip();
+            if (tls != null && tls.isBypassedBy(received)) tls = null;
+            if (tls != null) tls.onBytes(received);
+            else transport.runner().deliver(new Input.StreamBytes(id, received));
+            if (!channel.isOpen() || !mayHaveMore) return;
         }
         // The selector is level-triggered, so the next pass reads the rest.
     }
@@ -263,9 +294,14 @@ final class Connection implements LoopHandler {
         loop.deadlines().set(alarm, lastActivityNanos + transport.runner().settings().streamIdleNanos);
     }
 
-    private void updateInterestOps() {
+    private boolean isPaused() {
+        return tls != null && tls.isBusy() && !closing;
+    }
+
+    void updateInterestOps() {
         if (key == null || !key.isValid() || connecting) return;
-        int operations = (peerEnded ? 0 : SelectionKey.OP_READ) | (sendBuffer.isEmpty() ? 0 : SelectionKey.OP_WRITE);
+        int operations = (peerEnded || isPaused() ? 0 : SelectionKey.OP_READ)
+                | (sendBuffer.isEmpty() ? 0 : SelectionKey.OP_WRITE);
         key.interestOps(operations);
     }
 }

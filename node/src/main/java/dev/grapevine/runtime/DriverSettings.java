@@ -28,6 +28,9 @@ public final class DriverSettings {
     @Nullable
     Executor listeners;
 
+    @Nullable
+    StreamTls tls;
+
     private final BiFunction<RejectionReason, String, RuntimeException> rejections;
 
     private DriverSettings(String name, BiFunction<RejectionReason, String, RuntimeException> rejections) {
@@ -94,6 +97,12 @@ public final class DriverSettings {
     public DriverSettings maxQueued(int commands, int events) {
         maxQueuedCommands = positive(commands);
         maxQueuedEvents = positive(events);
+        return this;
+    }
+
+    /** Sets the TLS of all streams; null for none. */
+    public DriverSettings tls(@Nullable StreamTls tls) {
+        this.tls = tls;
         return this;
     }
 

@@ -16,6 +16,9 @@ public sealed interface RuntimeEvent extends Event {
     /** The machine threw an exception, which is a bug. The input is dropped and the machine continues. */
     record MachineError(Throwable cause) implements RuntimeEvent {}
 
+    /** A TLS handshake or record was rejected, by either side. */
+    record TlsFailed(String message, boolean isDialed) implements RuntimeEvent {}
+
     /** A disk write failed. The node keeps running and retries every second; each failure is reported. */
     record DiskFailed(IOException cause) implements RuntimeEvent {}
 

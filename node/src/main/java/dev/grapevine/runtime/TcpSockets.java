@@ -85,7 +85,7 @@ final class TcpSockets implements LoopHandler {
             Address from = NetAddresses.address((InetSocketAddress) channel.getRemoteAddress());
             configure(channel);
             long id = --lastAccepted;
-            Connection connection = new Connection(this, id, channel, false);
+            Connection connection = new Connection(this, id, channel, from, false);
             connection.register();
             connections.put(id, connection);
             inbound++;
@@ -109,11 +109,11 @@ final class TcpSockets implements LoopHandler {
             channel = SocketChannel.open(to.v6() ? StandardProtocolFamily.INET6 : StandardProtocolFamily.INET);
             configure(channel);
             boolean connected = channel.connect(runner.loop().addresses().of(to));
-            Connection connection = new Connection(this, id, channel, !connected);
+            Connection connection = new Connection(this, id, channel, to, !connected);
             connection.register();
             connections.put(id, connection);
             outbound++;
-            if (connected) runner.deliverLater(new Input.StreamConnected(id));
+            if (connected) runner.loop().defer(connection::onConnected);
             else connection.connectWithin(timeoutNanos);
         } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
             if (channel != null) closeQuietly(channel);

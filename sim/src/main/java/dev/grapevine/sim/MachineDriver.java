@@ -346,6 +346,7 @@ final class MachineDriver {
             case Input.Resolved ignored -> 10;
             case Input.Paused ignored -> 11;
             case Input.Tick ignored -> 12;
+            case Input.StreamSecured ignored -> 13;
         };
     }
 }

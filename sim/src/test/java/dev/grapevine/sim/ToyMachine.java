@@ -101,6 +101,7 @@ final class ToyMachine implements Machine {
             case Input.StreamAccepted(long stream, Address from) -> report(effects, "accepted " + from.host());
             case Input.StreamConnected(long stream) -> onConnected(stream, effects);
             case Input.StreamBytes(long stream, ByteBuffer bytes) -> received += bytes.remaining();
+            case Input.StreamSecured secured -> {}
             case Input.StreamDrained(long stream) -> report(effects, "drained");
             case Input.StreamEnded(long stream) -> {
                 report(effects, "ended after " + received);

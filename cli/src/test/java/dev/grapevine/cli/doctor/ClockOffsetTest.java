@@ -30,6 +30,7 @@ class ClockOffsetTest {
                 TransportSettings.DEFAULT,
                 false,
                 false,
+                false,
                 false);
         return new Attempt(identity, false, true, null, null, sentMillis, roundTripMillis);
     }

@@ -16,7 +16,8 @@ final class BadPackets {
     static boolean isConfigMismatch(Reason reason) {
         return switch (reason) {
             case OTHER_CLUSTER, UNKNOWN_KEY, DECRYPTION_FAILED, ENCRYPTION_MISMATCH -> true;
-            case TRUNCATED, TOO_LARGE, BAD_VALUE, BAD_UTF8, UNKNOWN_VERSION, BAD_CHECKSUM, REPLAYED -> false;
+            case TRUNCATED, TOO_LARGE, BAD_VALUE, BAD_UTF8, UNKNOWN_VERSION, BAD_CHECKSUM, REPLAYED, IMPERSONATION ->
+                false;
         };
     }
 
@@ -24,7 +25,8 @@ final class BadPackets {
         int index = reason.ordinal();
         counts[index]++;
         // Decryption failures are routine: a member that has not noticed a restart causes them too.
-        if (!isConfigMismatch(reason) && reason != Reason.UNKNOWN_VERSION || reason == Reason.DECRYPTION_FAILED) return;
+        if (!isConfigMismatch(reason) && reason != Reason.UNKNOWN_VERSION && reason != Reason.IMPERSONATION
+                || reason == Reason.DECRYPTION_FAILED) return;
         if (reportedCounts[index] > 0 && nowNanos - reportedNanos[index] < REPORT_INTERVAL_NANOS) return;
         effects.add(new Effect.Publish(new PacketsRejected(from, reason, counts[index] - reportedCounts[index])));
         reportedCounts[index] = counts[index];

@@ -7,6 +7,7 @@ import dev.grapevine.transport.engine.TransportMessage.PathProbe;
 import dev.grapevine.transport.engine.TransportMessage.Sender;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.function.Function;
 
@@ -18,18 +19,21 @@ final class Carriers {
     private final Function<Address, Carrier> directCarrier;
     private final UdpSessions sessions;
     private final UdpSessions otherSessions; // the same, unless both plaintext and encryption are accepted
-    private UdpSessions receiving;
+    private final PairwiseSessions pairwise;
+    private Datagrams receiving;
 
     /** @param directCarrier returns the carrier for the hop to or from a relay */
     Carriers(
             TransportContext context,
             Streams streams,
             ConnectionPool pool,
+            PairwiseSessions pairwise,
             long sessionIdleNanos,
             Function<Address, Carrier> directCarrier) {
         this.context = context;
         this.streams = streams;
         this.pool = pool;
+        this.pairwise = pairwise;
         this.directCarrier = directCarrier;
         sessions = new UdpSessions(context, context.envelope, sessionIdleNanos);
         otherSessions = context.otherEnvelope.isEncrypted() == context.envelope.isEncrypted()
@@ -41,15 +45,21 @@ final class Carriers {
     void begin(int members) {
         sessions.begin(members);
         otherSessions.begin(members);
+        pairwise.begin(members);
         receiving = sessions;
     }
 
     /** Decrypts a datagram and passes its body to the inbox. Returns false if there was nothing to pass. */
     boolean onDatagram(Address from, ByteBuffer packet, Inbox inbox) {
-        receiving = Envelope.claimsEncryption(packet) == sessions.isEncrypted() ? sessions : otherSessions;
-        Address sender = context.advertisedAddress(from);
-        ByteBuffer body = receiving.decode(sender, from, packet);
-        return body != null && inbox.onDatagram(body, sender, receiving.protection(), receiving.isSenderValidated());
+        if (context.settings.tls() != null && Envelope.claimsPairwiseKey(packet)) {
+            receiving = pairwise;
+        } else if (context.accepts(Protection.SHARED_KEY)) {
+            receiving = Envelope.claimsEncryption(packet) == sessions.isEncrypted() ? sessions : otherSessions;
+        } else {
+            context.onBadPacket(MalformedPacketException.Reason.ENCRYPTION_MISMATCH, from);
+            return false;
+        }
+        return receiving.receive(context.advertisedAddress(from), from, packet, inbox);
     }
 
     void onMemberSeen(Member member) {
@@ -69,8 +79,18 @@ final class Carriers {
     }
 
     /** A reply is encrypted if the request was. */
-    private UdpSessions sessionsFor(Address to) {
-        return receiving.isSender(to) ? receiving : sessions;
+    private Datagrams sessionsFor(Address to) {
+        if (receiving.isSender(to)) return receiving;
+        return context.settings.dialsTls() ? pairwise : sessions;
+    }
+
+    /** Returns until when a TLS handshake has held back small messages to this address: now if it still does. */
+    long handshakeEndNanos(Address to) {
+        if (!context.settings.dialsTls()) return 0;
+        long keyedNanos = directCarrier.apply(to).isUdp() ? pairwise.keyedNanos(to) : -1;
+        if (keyedNanos >= 0) return keyedNanos;
+        Connection connection = pool.find(to);
+        return connection == null ? 0 : connection.handshakeEndNanos();
     }
 
     /** Returns how many body bytes the amplification limit allows in a datagram to this address now. */

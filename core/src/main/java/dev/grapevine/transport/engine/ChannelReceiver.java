@@ -19,8 +19,18 @@ final class ChannelReceiver {
     private long selective;
     private long activeNanos;
 
+    private @Nullable TlsPeer sender; // according to TLS; null once the segments disagree
+
     ChannelReceiver(int id) {
         this.id = id;
+    }
+
+    /** Notes who has sent the next segment, and returns whether that TLS peer has sent all so far. */
+    boolean isOnlyFrom(@Nullable TlsPeer peer) {
+
+        boolean isFirst = next == 0 && selective == 0;
+        sender = isFirst || peer != null && sender != null && peer.isSameHolder(sender) ? peer : null;
+        return sender != null;
     }
 
     long activeNanos() {

@@ -133,10 +133,11 @@ final class Channels {
             receiver = new ChannelReceiver(segment.channel());
         }
         receivers.putLast(key, receiver);
+        Inbox.Arrival whole = receiver.isOnlyFrom(arrival.source().peer()) ? arrival : arrival.withoutPeer();
         int bufferedBytes = receiver.bufferedBytes();
         SegmentAck ack = receiver.add(segment, context.nowNanos);
         try {
-            for (ByteBuffer frame; (frame = receiver.nextFrame()) != null; ) inbox.onReassembled(frame, arrival);
+            for (ByteBuffer frame; (frame = receiver.nextFrame()) != null; ) inbox.onReassembled(frame, whole);
             writer.addNamedReply(arrival.source().replyTo(), ack);
             context.addIncompleteBytes(receiver.bufferedBytes() - bufferedBytes);
         } catch (MalformedPacketException e) {

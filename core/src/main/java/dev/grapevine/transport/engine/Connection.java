@@ -49,6 +49,7 @@ final class Connection implements Stream.Handler {
     private long connectDueNanos = NEVER;
     private boolean isBypassed;
     private boolean replacesUdp;
+    private boolean isHandshaking;
 
     /** @param peer null for an accepted connection */
     Connection(TransportContext context, Streams streams, ConnectionPool pool, @Nullable Address peer) {
@@ -82,7 +83,9 @@ final class Connection implements Stream.Handler {
 
     /** Returns whether it has made no progress for half the stall timeout. */
     boolean isStuck() {
-        return stallDueNanos != NEVER && context.nowNanos - progressNanos >= STALL_TIMEOUTS / 2 * context.timeoutNanos;
+        return stallDueNanos != NEVER
+                && !isHandshaking
+                && context.nowNanos - progressNanos >= STALL_TIMEOUTS / 2 * context.timeoutNanos;
     }
 
     /** Returns whether the peer has opened it and may be about to close it. */
@@ -93,6 +96,16 @@ final class Connection implements Stream.Handler {
     /** Returns when the peer answered the hello; 0 on an accepted connection. */
     long readyNanos() {
         return readyNanos;
+    }
+
+    /** Returns now while it waits for a TLS handshake with a host that has accepted it, or for those of other connections. */
+    long handshakeEndNanos() {
+        return isHandshaking || stream == null ? context.nowNanos : readyNanos;
+    }
+
+    /** Returns whether TLS says that it leads to another than the member at that address. */
+    boolean leadsElsewhere(Address address) {
+        return stream != null && stream.isReady() && context.isOtherThanMemberAt(address, stream.peer);
     }
 
     long activeNanos() {
@@ -141,10 +154,13 @@ final class Connection implements Stream.Handler {
     @Override
     public void onConnected(Stream connected) {
         connectDueNanos = NEVER;
+        isHandshaking = context.settings.dialsTls();
+        if (isHandshaking) stallDueNanos = context.nowNanos + Streams.AUTHENTICATION_TIMEOUT_NANOS;
     }
 
     @Override
     public void onReady(Stream ready) {
+        isHandshaking = false;
         readyNanos = context.nowNanos;
         activeNanos = context.nowNanos;
         onProgress(false);
@@ -218,7 +234,8 @@ final class Connection implements Stream.Handler {
         long now = context.nowNanos;
         if (now >= connectDueNanos) bypass(open.remote);
         if (now >= ackDueNanos) streams.write(open, takeAck(open));
-        if (now >= idleDueNanos(open) || now >= stallDueNanos && peer != null && pool.givesUp(peer, progressNanos)) {
+        if (now >= idleDueNanos(open)
+                || now >= stallDueNanos && peer != null && (isHandshaking || pool.givesUp(peer, progressNanos))) {
             streams.close(open);
             return;
         }
@@ -256,7 +273,7 @@ final class Connection implements Stream.Handler {
     @Override
     public void onClosed(Stream closed, CloseReason reason) {
         boolean hasStalled = context.nowNanos - progressNanos >= STALL_TIMEOUTS * context.timeoutNanos;
-        boolean hasFailed = !closed.session.isReady() || ackedEnd < dataEnd && hasStalled;
+        boolean hasFailed = !closed.session.isReady() || closed.isRefused || ackedEnd < dataEnd && hasStalled;
         List<Encodable> unsent = takeReliable();
         queued.clear();
         pool.onClosed(this, hasFailed, ackedEnd < reliableEnd, unsent);

@@ -61,7 +61,8 @@ final class ConnectionPool {
     @Nullable
     Connection find(Address peer) {
         Connection connection = byPeer.get(peer);
-        if (connection == null || !connection.mayBeClosedByPeer()) return connection;
+        if (connection == null || !connection.mayBeClosedByPeer() && !connection.leadsElsewhere(peer))
+            return connection;
         byPeer.remove(peer);
         return null;
     }
@@ -146,6 +147,10 @@ final class ConnectionPool {
     void adopt(Address peer, Connection connection) {
         Connection current = find(peer);
         if (current == null) byPeer.put(peer, connection);
+    }
+
+    long lastHandshakeEndNanos() {
+        return opened.stream().mapToLong(Connection::handshakeEndNanos).max().orElse(0);
     }
 
     // ---- called by connections

@@ -66,6 +66,9 @@ final class Exchange implements Stream.Handler {
 
     @Override
     public void onClosed(Stream stream, CloseReason reason) {
-        if (id >= 0 && !hasReply) context.host.onExchangeFailed(stream.remote, id, reason);
+        // That this node does not admit the peer is as conclusive as a closed port.
+        boolean isEvicted = stream.isRefused && stream.peer != null && context.gate.check(stream.peer) != null;
+        if (id >= 0 && !hasReply)
+            context.host.onExchangeFailed(stream.remote, id, isEvicted ? CloseReason.REFUSED : reason);
     }
 }

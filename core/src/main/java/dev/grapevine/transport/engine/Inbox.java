@@ -7,6 +7,7 @@ import dev.grapevine.transport.engine.TransportMessage.StreamAck;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.NamesSender;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,20 @@ final class Inbox {
     private static final int MAX_MESSAGES_PER_PACKET = 4096;
 
     /** How a body arrived; {@code protection} is that of its weakest hop. */
-    record Arrival(Source source, Carrier carrier, Protection protection) {}
+    record Arrival(Source source, Carrier carrier, Protection protection) {
+        Arrival withoutPeer() {
+            return new Arrival(
+                    new Source(
+                            source.sender(),
+                            source.replyTo(),
+                            source.exchange(),
+                            source.isTcp(),
+                            source.isValidated(),
+                            null),
+                    carrier,
+                    protection);
+        }
+    }
 
     private final TransportContext context;
     private final BiConsumer<TransportMessage, Arrival> transport;
@@ -38,6 +52,11 @@ final class Inbox {
         latest = null;
     }
 
+    /** Returns that of the packet being handled. */
+    Protection protection() {
+        return latest == null ? Protection.NONE : latest.protection;
+    }
+
     long goodPackets() {
         return goodPackets;
     }
@@ -48,12 +67,13 @@ final class Inbox {
         return latest != null && latest.source.replyTo().equals(to) ? latest.carrier : null;
     }
 
-    boolean onDatagram(ByteBuffer body, Address from, Protection protection, boolean isValidated) {
+    boolean onDatagram(
+            ByteBuffer body, Address from, Protection protection, boolean isValidated, @Nullable TlsPeer peer) {
         List<TypedMessage> messages = decode(body, from);
         if (messages == null) return false;
         Address claimed = claimedSender(messages);
         Address sender = claimed != null && (claimed.equals(from) || believes(claimed, protection)) ? claimed : from;
-        dispatch(messages, new Arrival(new Source(sender, from, 0, false, isValidated), Carrier.UDP, protection));
+        dispatch(messages, new Arrival(new Source(sender, from, 0, false, isValidated, peer), Carrier.UDP, protection));
         return true;
     }
 
@@ -88,7 +108,7 @@ final class Inbox {
 
     private static Arrival onStream(Stream stream, Address sender, long exchange) {
         return new Arrival(
-                new Source(sender, sender, exchange, true, true),
+                new Source(sender, sender, exchange, true, true, stream.peer),
                 Carrier.onStream(stream.id),
                 stream.session.protection());
     }
@@ -104,7 +124,7 @@ final class Inbox {
         if (outer.carrier.isRelay() || !believes(origin, protection)) return;
         List<TypedMessage> messages = decode(ByteBuffer.wrap(forwarded.body()), origin);
         if (messages == null) return;
-        Source source = new Source(origin, origin, 0, outer.source.isTcp(), outer.source.isValidated());
+        Source source = new Source(origin, origin, 0, outer.source.isTcp(), outer.source.isValidated(), null);
         dispatch(messages, new Arrival(source, Carrier.via(outer.source.sender()), protection));
     }
 
@@ -148,6 +168,11 @@ final class Inbox {
     }
 
     private void dispatch(List<TypedMessage> messages, Arrival arrival) {
+        TlsPeer peer = arrival.source.peer();
+        if (peer != null && claimsOtherName(messages, peer.name())) {
+            context.onBadPacket(Reason.IMPERSONATION, arrival.source.replyTo());
+            return;
+        }
         latest = arrival;
         // The transport's come first, since they may change the path that replies take.
         for (int i = 0; i < messages.size(); i++)
@@ -155,5 +180,13 @@ final class Inbox {
         for (int i = 0; i < messages.size(); i++)
             if (messages.get(i).type() != TransportMessage.TYPE)
                 context.host.onMessage(messages.get(i), arrival.source);
+    }
+
+    private static boolean claimsOtherName(List<TypedMessage> messages, String name) {
+        for (int i = 0; i < messages.size(); i++)
+            if (messages.get(i).message() instanceof NamesSender named
+                    && named.senderName() != null
+                    && !name.equals(named.senderName())) return true;
+        return false;
     }
 }

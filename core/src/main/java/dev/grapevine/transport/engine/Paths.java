@@ -191,6 +191,11 @@ final class Paths {
     }
 
     private void nextRound(Path path, PathCheck check) {
+        long answerDueNanos = carriers.handshakeEndNanos(path.peer) + context.timeoutNanos;
+        if (answerDueNanos > context.nowNanos && !path.hasTcpFailed()) {
+            timers.set(new Timer(path, false), answerDueNanos);
+            return;
+        }
         check.round++;
         if (check.searches >= SEARCH_ROUNDS) {
             endSearch(path, check);

@@ -1,6 +1,7 @@
 package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where a message came from.
@@ -10,5 +11,17 @@ import dev.grapevine.core.Address;
  * @param exchange the stream on which to {@linkplain Transport#reply reply}; 0 unless the message is part of an exchange
  * @param isTcp whether the last hop was TCP
  * @param isValidated false if {@code replyTo} may be spoofed
+ * @param peer who sent it according to TLS; null without TLS, or if it was relayed
  */
-public record Source(Address sender, Address replyTo, long exchange, boolean isTcp, boolean isValidated) {}
+public record Source(
+        Address sender,
+        Address replyTo,
+        long exchange,
+        boolean isTcp,
+        boolean isValidated,
+        @Nullable TlsPeer peer) {
+    /** Returns whether it is a TLS peer that has given no member name, and so has not had one checked. */
+    public boolean isTool() {
+        return peer != null && peer.name().isEmpty();
+    }
+}

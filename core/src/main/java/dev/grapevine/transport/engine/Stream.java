@@ -2,7 +2,9 @@ package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
+import dev.grapevine.wire.Hash;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** One TCP connection. {@link Streams} manages it, and its {@link Handler} decides what it carries. */
 final class Stream {
@@ -41,9 +43,18 @@ final class Stream {
     long writtenBytes;
     long receivedBytes;
     boolean isClosed;
+    boolean isRefused;
+    int keyExchanges;
 
     /** Whom the client asks for; 0 for any. */
     int receiverTag;
+
+    /** Null without TLS. Its name is known once the session is ready. */
+    @Nullable
+    TlsPeer peer;
+
+    /** The driver's random bytes for this TLS connection. */
+    byte[] random = {};
 
     Stream(long id, Address remote, Handler handler, StreamSession session) {
         this.id = id;
@@ -57,6 +68,13 @@ final class Stream {
     }
 
     boolean isReady() {
-        return session.isReady() && !isClosed;
+        return session.isReady() && !isClosed && !isRefused;
+    }
+
+    /** Derives 32 secret bytes that cannot be computed from the stream's later state. */
+    byte[] drawKey() {
+        byte[] key = Hash.hmac(random, 0);
+        random = Hash.hmac(random, 1);
+        return key;
     }
 }

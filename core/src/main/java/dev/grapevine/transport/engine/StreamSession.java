@@ -1,6 +1,7 @@
 package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Effects;
+import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Binding;
@@ -14,12 +15,13 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts the packets of one TCP connection. The client speaks first, because some proxies connect only then: its hello
  * names the process that it wants. With a key, each hello has a fresh nonce and the key ids, and the server follows its
  * hello with an empty packet. Every packet is bound to its position and to the SHA-256 of both hellos, so each side's
- * first packet proves that it has the key and saw the same hellos.
+ * first packet proves that it has the key and saw the same hellos. Inside TLS there is no key, and each hello ends with the name of its sender.
  */
 public final class StreamSession {
     private final Envelope envelope;
@@ -29,6 +31,8 @@ public final class StreamSession {
     private boolean hasHello; // of the peer
     private long sessionId;
     private int keyId = -1;
+    private @Nullable String name; // null without TLS
+    private String peerName = "";
     private long sent;
     private long received;
 
@@ -39,13 +43,24 @@ public final class StreamSession {
         nonce = envelope.secret().derive(Purpose.HELLO, stream, nowNanos, 0);
     }
 
+    /** Creates a session inside TLS. {@code name} is this member's, or empty for a tool. */
+    public static StreamSession insideTls(Envelope plaintext, long stream, String name) {
+        StreamSession session = new StreamSession(plaintext, stream, 0);
+        session.name = name;
+        return session;
+    }
+
+    String peerName() {
+        return peerName;
+    }
+
     /** Returns whether packets may be sent. That takes the peer's hello and, for a client with a key, its first packet. */
     public boolean isReady() {
         return hasHello && (!isClient || !envelope.isEncrypted() || received > 0);
     }
 
     Protection protection() {
-        return Protection.of(envelope);
+        return name == null ? Protection.of(envelope) : Protection.TLS;
     }
 
     /** Returns the client's first frame; {@code receiverTag} is the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the server, or 0 for any. */
@@ -65,6 +80,7 @@ public final class StreamSession {
         fields.i64(value);
         if (isClient && envelope.isEncrypted()) fields.i64(nonce);
         for (int id : envelope.keyIds()) fields.u8(id);
+        if (name != null) fields.string(name, 0, Member.MAX_NAME_BYTES);
         byte[] hello = fields.toByteArray();
         addToTranscript(ByteBuffer.wrap(hello));
         return ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + hello.length)
@@ -102,6 +118,11 @@ public final class StreamSession {
             while (hello.hasRemaining()) ids.add(Wire.u8(hello));
             keyId = envelope.commonKeyId(ids);
             if (!ids.contains(keyId)) throw new MalformedPacketException(Reason.UNKNOWN_KEY, hello.position());
+        }
+        if (name != null) {
+            Fields fields = Fields.reader(hello);
+            peerName = fields.string("", 0, Member.MAX_NAME_BYTES);
+            fields.check(peerName.isEmpty() || Member.isValidName(peerName));
         }
         hasHello = true;
         return value;

@@ -3,10 +3,11 @@ package dev.grapevine.transport.engine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.internal.Timers;
+import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Encodable;
-import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
@@ -18,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +31,8 @@ final class Streams {
 
     private static final int MAX_UNAUTHENTICATED = 256;
     static final int MAX_UNAUTHENTICATED_PACKET = 64; // a hello, or a packet with only the sender's address
-    private static final long AUTHENTICATION_TIMEOUT_NANOS = 3_000_000_000L;
+    private static final int TLS_HANDSHAKE_RECORD = 22; // RFC 8446, section 5.1
+    static final long AUTHENTICATION_TIMEOUT_NANOS = 3_000_000_000L;
 
     private final TransportContext context;
     private final Timers<Long> deadlines = new Timers<>();
@@ -67,8 +70,53 @@ final class Streams {
     void onConnected(long id) {
         Stream stream = get(id);
         if (stream == null) return;
-        write(stream, stream.session.clientHello(stream.receiverTag));
+        if (!context.settings.dialsTls()) write(stream, stream.session.clientHello(stream.receiverTag));
         stream.handler.onConnected(stream);
+    }
+
+    void onSecured(long id, PeerIdentity identity, byte[] random) {
+        Stream stream = get(id);
+        if (stream == null) return;
+        stream.peer = new TlsPeer("", identity);
+        stream.random = random;
+        stream.session =
+                StreamSession.insideTls(context.tlsEnvelope, id, context.host.isMember() ? context.self.name() : "");
+        stream.frames.setMaxBytes(MAX_UNAUTHENTICATED_PACKET + Member.MAX_NAME_BYTES);
+        if (!stream.isAccepted() && admit(stream)) write(stream, stream.session.clientHello(stream.receiverTag));
+    }
+
+    /** Checks the peer of a TLS stream, with its name once that is known. Returns false if it was refused. */
+    private boolean admit(Stream stream) {
+        if (stream.peer == null) return true;
+        stream.peer = new TlsPeer(stream.session.peerName(), stream.peer.identity());
+        Refusal refusal = context.gate.check(stream.peer);
+        return refusal == null || refuse(stream, refusal, false);
+    }
+
+    /** Reports a refusal on both sides, and closes the stream. Returns false. */
+    private boolean refuse(Stream stream, Refusal reason, boolean byPeer) {
+        if (!byPeer) write(stream, reason.frame());
+        context.effects.add(
+                new Effect.Publish(new PeerRefused(stream.remote, !stream.isAccepted(), stream.peer, reason, byPeer)));
+        stream.isRefused = true;
+        finish(stream.id);
+        return false;
+    }
+
+    /** Closes the streams of the TLS peers that are no longer admitted. */
+    void evict(Predicate<TlsPeer> isRefused) {
+        for (Stream stream : streams.values())
+            if (!stream.isClosed && stream.peer != null && isRefused.test(stream.peer)) admit(stream);
+    }
+
+    /** Closes the TLS streams. Returns whether it has spared a handshake, whose end would pass for a failure of TCP. */
+    boolean closeTls(boolean sparesHandshakes) {
+        boolean hasSpared = false;
+        for (Stream stream : streams.values()) {
+            if (sparesHandshakes && !isAuthenticated(stream)) hasSpared = true;
+            else if (stream.peer != null || !isAuthenticated(stream)) finish(stream.id);
+        }
+        return hasSpared;
     }
 
     void onAccepted(long id, Address from, Stream.Handler handler) {
@@ -140,19 +188,12 @@ final class Streams {
             context.onBadPacket(Reason.TOO_LARGE, stream.remote);
             return false;
         }
+        boolean isStart = stream.isAccepted() && stream.receivedBytes == bytes.remaining() && bytes.hasRemaining();
+        if (isStart && bytes.get(bytes.position()) == TLS_HANDSHAKE_RECORD)
+            return refuse(stream, Refusal.TLS_UNEXPECTED, false);
         try {
-            for (ByteBuffer packet; (packet = stream.frames.next(bytes)) != null; ) {
-                if (stream.session.isReady()) {
-                    if (!onPacket(stream, packet)) return false;
-                } else if (stream.isAccepted()) {
-                    if (!onClientHello(stream, packet)) return false;
-                } else {
-                    stream.session.onServerHello(packet);
-                    if (!stream.session.isReady()) continue;
-                    stream.frames.setMaxBytes(FrameDecoder.MAX_PACKET_BYTES);
-                    stream.handler.onReady(stream);
-                }
-            }
+            for (ByteBuffer frame; (frame = stream.frames.next(bytes)) != null; )
+                if (!onFrame(stream, frame)) return false;
             return true;
         } catch (MalformedPacketException e) {
             context.onBadPacket(e.reason(), stream.remote);
@@ -163,14 +204,36 @@ final class Streams {
         }
     }
 
+    private boolean onFrame(Stream stream, ByteBuffer frame) {
+        Refusal refusal = stream.peer != null || !stream.isAccepted() ? Refusal.in(frame) : null;
+        if (refusal != null) return refuse(stream, refusal, true);
+        if (stream.session.isReady()) return onPacket(stream, frame);
+        if (stream.peer == null
+                && (stream.isAccepted() ? !context.accepts(Protection.SHARED_KEY) : context.settings.dialsTls()))
+            return refuse(stream, Refusal.TLS_REQUIRED, false);
+        return stream.isAccepted() ? onClientHello(stream, frame) : onServerHello(stream, frame);
+    }
+
+    private boolean onServerHello(Stream stream, ByteBuffer hello) {
+        stream.session.onServerHello(hello);
+        if (!stream.session.isReady()) return true;
+        if (!admit(stream)) return false;
+        stream.isRefused = stream.receiverTag != 0 && context.isOtherThanMemberAt(stream.remote, stream.peer);
+        if (stream.isRefused) return false;
+        stream.frames.setMaxBytes(FrameDecoder.MAX_PACKET_BYTES);
+        stream.handler.onReady(stream);
+        return true;
+    }
+
     private boolean onClientHello(Stream stream, ByteBuffer hello) {
-        Envelope envelope = context.envelopeFor(hello);
-        stream.session = new StreamSession(envelope, stream.id, context.nowNanos);
+        if (stream.peer == null)
+            stream.session = new StreamSession(context.envelopeFor(hello), stream.id, context.nowNanos);
         int receiverTag = stream.session.onClientHello(hello);
+        if (!admit(stream)) return false;
         if (receiverTag != 0 && receiverTag != MemberHashes.nameTag(context.self))
             return false; // for a process that had this address
         write(stream, stream.session.serverHello());
-        if (envelope.isEncrypted()) write(stream);
+        if (stream.session.protection() == Protection.SHARED_KEY) write(stream);
         return true;
     }
 

@@ -22,7 +22,9 @@ final class TcpProbe implements Stream.Handler {
                 context.host.receiverTag(to),
                 Connection.CONNECT_TIMEOUTS * context.timeoutNanos,
                 new TcpProbe(streams, callback));
-        streams.setDeadline(stream, context.nowNanos + Connection.STALL_TIMEOUTS * context.timeoutNanos);
+        long handshakeNanos = context.settings.dialsTls() ? Transport.HANDSHAKE_TIMEOUT_NANOS : 0;
+        streams.setDeadline(
+                stream, context.nowNanos + handshakeNanos + Connection.STALL_TIMEOUTS * context.timeoutNanos);
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
@@ -30,6 +31,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -63,12 +65,16 @@ public final class Transport {
     /** The wire type of the transport's own messages. */
     public static final int MESSAGE_TYPE = TransportMessage.TYPE;
 
+    /** How long a TLS handshake may take. */
+    public static final long HANDSHAKE_TIMEOUT_NANOS = Streams.AUTHENTICATION_TIMEOUT_NANOS;
+
     private static final int MESSAGE_HEADER_BYTES = 3; // type and length
 
     private final TransportContext context;
     private final Inbox inbox;
     private final Streams streams;
     private final ConnectionPool pool;
+    private final PairwiseSessions pairwise;
     private final Carriers carriers;
     private final Paths paths;
     private final PacketWriter writer;
@@ -76,13 +82,16 @@ public final class Transport {
     private final Diagnoses diagnoses;
     private final Set<Address> failedPeers = new LinkedHashSet<>(); // to report at the end of the input
 
+    private long reauthenticateNanos = Long.MAX_VALUE; // when the handshakes with an old certificate are over
+
     /** @param self this process; a client that is no member makes up a name */
     public Transport(Config config, Member self, TransportHost host) {
         context = new TransportContext(config, self, host);
         inbox = new Inbox(context, this::onMessage);
         streams = new Streams(context);
         pool = new ConnectionPool(context, streams, new PoolListener());
-        carriers = new Carriers(context, streams, pool, config.sessionIdleNanos(), this::directCarrier);
+        pairwise = new PairwiseSessions(context, pool, config.sessionIdleNanos());
+        carriers = new Carriers(context, streams, pool, pairwise, config.sessionIdleNanos(), this::directCarrier);
         paths = new Paths(context, carriers, streams, this::resend);
         writer = new PacketWriter(context, paths, carriers, inbox);
         channels = new Channels(context, paths, writer, inbox, this::sendReliably, failedPeers::add);
@@ -104,6 +113,7 @@ public final class Transport {
         boolean hasNewAlternate = !Objects.equals(self.alternateAddress(), context.self.alternateAddress());
         context.self = self;
         if (hasMoved) pool.closeReady();
+        if (hasMoved) pairwise.rekeyAll();
         if (hasMoved || hasNewAlternate) removePathsToSelf(self);
         inbox.begin();
         carriers.begin(members);
@@ -128,6 +138,16 @@ public final class Transport {
             }
             case Input.StreamAccepted(long stream, Address from) -> pool.onAccepted(stream, from);
             case Input.StreamConnected(long stream) -> streams.onConnected(stream);
+            case Input.StreamSecured(long stream, PeerIdentity peer, byte[] random) ->
+                streams.onSecured(stream, peer, random);
+            case Input.WallClock(long epochMillis) -> {
+                if (context.gate.onWallClock(epochMillis)) evict(context.gate::hasExpired);
+                if (context.nowNanos >= reauthenticateNanos) {
+                    reauthenticateNanos = Long.MAX_VALUE;
+                    streams.closeTls(true);
+                    pairwise.rekeyAll();
+                }
+            }
             case Input.StreamBytes(long stream, ByteBuffer bytes) -> streams.onBytes(stream, bytes);
             case Input.StreamDrained(long stream) -> streams.onDrained(stream);
             case Input.StreamEnded(long stream) -> streams.finish(stream);
@@ -184,6 +204,9 @@ public final class Transport {
             case PathAck ack -> {
                 if (!paths.onAck(ack, arrival.carrier())) diagnoses.onAck(ack, arrival.carrier());
             }
+            case Forward forward when from.isTool() -> reject(from);
+            case Forwarded forwarded when from.isTool() -> reject(from);
+            case Segment segment when from.isTool() || claimsOtherAddress(from) -> reject(from);
             case Forward(Address to, byte[] body) -> {
                 boolean isOneHop = !arrival.carrier().isRelay() && !to.equals(context.self.address());
                 boolean wouldExpose = arrival.protection() != Protection.NONE && context.sendsWith() == Protection.NONE;
@@ -196,9 +219,27 @@ public final class Transport {
             case Forwarded forwarded -> inbox.onForwarded(forwarded, arrival);
             case Segment segment -> channels.onSegment(segment, arrival);
             case SegmentAck ack -> channels.onAck(from.sender(), ack);
+            case TransportMessage.KeyRequest request -> {
+                Stream stream = tlsStream(arrival);
+                if (stream != null)
+                    carriers.send(from.sender(), arrival.carrier(), pairwise.grant(from.sender(), stream));
+            }
+            case TransportMessage.UdpKeys keys -> {
+                Stream stream = tlsStream(arrival);
+                if (stream != null) pairwise.onKeys(keys, from.sender(), stream);
+            }
             case Sender sender -> {} // both concern the packet or connection, and the inbox has handled them
             case StreamAck ack -> {}
         }
+    }
+
+    /** Returns the TLS stream of a key exchange; null if there is none, or it has had so many that they would displace others' sessions. */
+    private @Nullable Stream tlsStream(Inbox.Arrival arrival) {
+        Stream stream =
+                arrival.source().peer() == null || !context.usesUdp() ? null : streams.get(arrival.carrier().stream());
+        if (stream == null || ++stream.keyExchanges <= PairwiseSessions.MAX_PER_STREAM) return stream;
+        streams.finish(stream.id);
+        return null;
     }
 
     // ---- sending
@@ -257,7 +298,8 @@ public final class Transport {
      */
     public void sendToAnyProcess(Address to, TypedMessage request, boolean overTcp) {
         if (overTcp || !context.usesUdp()) {
-            new Exchange(context, streams, inbox, -1, request, paths::onJoinedOverTcp)
+            Runnable onReply = context.settings.dialsTls() ? () -> {} : paths::onJoinedOverTcp; // UDP was not tried
+            new Exchange(context, streams, inbox, -1, request, onReply)
                     .open(to, 0, Connection.CONNECT_TIMEOUTS * context.timeoutNanos);
         } else {
             writer.flush();
@@ -287,6 +329,11 @@ public final class Transport {
     /** Returns the size of the largest message that fits in one packet on a path that has not been probed. */
     public int maxDatagramBytes() {
         return context.capacityBytes(context.basePacketBytes()) - MESSAGE_HEADER_BYTES;
+    }
+
+    /** Returns whether the driver batches reliable messages, as it does into TLS records, and each member can have a connection. */
+    public boolean batchesReliable(int members) {
+        return context.settings.dialsTls() && members <= ConnectionPool.MAX_OPENED;
     }
 
     // ---- paths
@@ -374,6 +421,7 @@ public final class Transport {
         paths.onMemberChanged(address);
         if (isSameProcess && member.status() != Status.FAILED) return;
         if (before != null) pool.onPeerEnded(address);
+        if (before != null) pairwise.rekey(address);
         channels.close(address); // also for a new member: it would be the channel to the last one at that address
     }
 
@@ -396,6 +444,56 @@ public final class Transport {
         if (changesPrimary) carriers.onKeyChanged();
     }
 
+    /** Applies a change of the TLS configuration. */
+    public void onCommand(TlsCommand command) {
+        switch (command) {
+            case TlsCommand.SetAdmission(Admission admission) -> {
+                context.gate.set(admission);
+                evict(peer -> context.gate.check(peer) != null);
+            }
+            case TlsCommand.Reauthenticate(boolean distrustsPeers) -> {
+                if (streams.closeTls(!distrustsPeers)) reauthenticateNanos = context.nowNanos + HANDSHAKE_TIMEOUT_NANOS;
+                pairwise.removeIf(peer -> distrustsPeers);
+                pairwise.rekeyAll();
+            }
+        }
+    }
+
+    private void evict(Predicate<TlsPeer> isRefused) {
+        streams.evict(isRefused);
+        pairwise.removeIf(isRefused);
+    }
+
+    /** Returns until when a TLS handshake has held back {@link Delivery#DIRECT} messages to this address: now if it still does. */
+    public long handshakeEndNanos(Address to) {
+        return carriers.handshakeEndNanos(to);
+    }
+
+    /** Like {@link #handshakeEndNanos}, for any address. */
+    public long lastHandshakeEndNanos() {
+        return pool.lastHandshakeEndNanos();
+    }
+
+    /** Returns whether a TLS peer gives the address of another live member as its own. It may have taken that address over. */
+    public boolean claimsOtherAddress(Source from) {
+        return context.isOtherThanMemberAt(from.sender(), from.peer()) && context.isLiveMember(from.sender());
+    }
+
+    /** Counts the message being handled as bad, and closes its stream without an ack, so that its sender knows of the loss. */
+    public void reject(Source from) {
+        context.onBadPacket(Reason.BAD_VALUE, from.replyTo());
+        Carrier carrier = inbox.replyCarrier(from.replyTo());
+        Stream stream = carrier == null ? null : streams.get(carrier.stream());
+        if (stream == null) return;
+        stream.isRefused = true;
+        streams.finish(stream.id);
+    }
+
+    /** Returns whether passing on the message being handled would make it seem better protected than it has arrived. */
+    public boolean wouldUpgrade() {
+        return !inbox.protection().isAtLeast(context.sendsWith());
+    }
+
     /** Handles a forward jump of the wall clock, which is all that shows of a host suspend. */
     public void onSuspend(long suspendNanos) {
         context.onPause(suspendNanos);
@@ -403,6 +501,7 @@ public final class Transport {
 
     /** Switches to new nonces, because this process may be the clone of another. */
     public void renewNonces(long entropy) {
+        pairwise.rekeyAll();
         if (context.keyedEnvelope().isEncrypted()) context.keyedEnvelope().renewSalt(entropy);
     }
 

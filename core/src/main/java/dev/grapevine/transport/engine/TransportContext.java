@@ -14,6 +14,7 @@ import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import dev.grapevine.wire.ProcessSecret.Purpose;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** State shared by the parts of the transport: settings, envelopes, counters, and the time and effects of the input. */
 final class TransportContext {
@@ -27,6 +28,7 @@ final class TransportContext {
 
     final TransportSettings settings;
     final TransportHost host;
+    final Gate gate;
     final BadPackets badPackets = new BadPackets();
 
     /** How long an ack may take. All other timeouts are multiples of it. */
@@ -37,6 +39,9 @@ final class TransportContext {
 
     /** The other envelope that is accepted while encryption is being switched; otherwise the same. */
     final Envelope otherEnvelope;
+
+    /** The envelope inside TLS connections, which has no key. */
+    final Envelope tlsEnvelope;
 
     /** Bytes of the messages sent, by wire type. */
     final long[] sentBytes = new long[TYPES];
@@ -60,7 +65,9 @@ final class TransportContext {
         maxQueuedBytes = Math.max(config.bufferBytes() / 8, 4L << 20); // the protocols' send windows must fit
         maxIncompleteBytes = Math.max(config.bufferBytes(), FrameDecoder.MAX_PACKET_BYTES + (3L << 20));
         Envelope primary = new Envelope(config.cluster(), config.keys(), config.secret());
-        boolean acceptsBoth = config.keys() != null && settings.encryption() != EncryptionMode.REQUIRE;
+        tlsEnvelope = settings.tls() == null ? primary : new Envelope(config.cluster(), null, config.secret());
+        gate = new Gate(settings.tls() == null ? Admission.ANY : settings.tls());
+        boolean acceptsBoth = config.keys() != null && settings.acceptsPlaintext(true);
         Envelope fallback = acceptsBoth ? new Envelope(config.cluster(), null, config.secret()) : primary;
         envelope = settings.encryption() == EncryptionMode.ACCEPT ? fallback : primary;
         otherEnvelope = settings.encryption() == EncryptionMode.ACCEPT ? primary : fallback;
@@ -78,11 +85,20 @@ final class TransportContext {
 
     /** Returns the protection of what this node sends unasked. */
     Protection sendsWith() {
-        return Protection.of(envelope);
+        return settings.dialsTls() ? Protection.TLS : Protection.of(envelope);
     }
 
     boolean accepts(Protection protection) {
-        return protection.isAtLeast(sendsWith().min(Protection.of(otherEnvelope)));
+        if (settings.encryption() == EncryptionMode.REQUIRE) return protection.isAtLeast(sendsWith());
+        return protection != Protection.NONE
+                || settings.acceptsPlaintext(keyedEnvelope().isEncrypted());
+    }
+
+    /** Returns whether this TLS peer, if there is one, is another than the member that this node knows at the address. */
+    boolean isOtherThanMemberAt(Address address, @Nullable TlsPeer peer) {
+        if (peer == null) return false;
+        Member member = host.memberAt(address);
+        return member != null && !member.name().equals(peer.name());
     }
 
     boolean usesUdp() {
@@ -95,12 +111,13 @@ final class TransportContext {
 
     /** Returns the space for messages in a packet of this size, whichever carrier it takes. */
     int capacityBytes(int packetBytes) {
+        boolean mayEncrypt = keyedEnvelope().isEncrypted() || settings.tls() != null;
         return packetBytes
-                - keyedEnvelope().overheadBytes()
+                - (mayEncrypt ? Envelope.ENCRYPTED_OVERHEAD_BYTES : Envelope.PLAINTEXT_OVERHEAD_BYTES)
                 - Sender.MAX_BYTES
                 - PathProbe.MAX_UNPADDED_BYTES
                 - Forward.MAX_HEADER_BYTES
-                - (keyedEnvelope().isEncrypted() ? 1 : 0); // Forwarded.protection
+                - (mayEncrypt ? 1 : 0); // Forwarded.protection
     }
 
     /** Returns how many bytes may wait for one peer, not counting the message being added. */

@@ -59,4 +59,9 @@ public interface TransportHost {
 
     /** Offers messages for the free space of a packet; {@code packer} returns false for one that does not fit. */
     default void piggyback(Predicate<TypedMessage> packer) {}
+
+    /** Returns whether this process is a member, whose name its certificate must allow. */
+    default boolean isMember() {
+        return false;
+    }
 }

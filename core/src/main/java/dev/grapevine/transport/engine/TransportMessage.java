@@ -1,5 +1,7 @@
 package dev.grapevine.transport.engine;
 
+import static dev.grapevine.wire.EncryptionKeys.KEY_BYTES;
+
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
@@ -58,6 +60,12 @@ sealed interface TransportMessage extends Encodable {
     /** Acks all segments before {@code next}, and segment {@code next + i} for each bit i of {@code selective}. */
     record SegmentAck(int channel, long next, long selective) implements TransportMessage {}
 
+    /** Asks for {@link UdpKeys}. Both are valid only on a TLS connection. */
+    record KeyRequest() implements TransportMessage {}
+
+    /** The AES-256 keys of a new UDP session, one per direction, and its id of 48 bits. */
+    record UdpKeys(long session, byte[] requesterKey, byte[] responderKey) implements TransportMessage {}
+
     /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<TransportMessage> ALL = List.of(
@@ -68,7 +76,9 @@ sealed interface TransportMessage extends Encodable {
                 new Forward(Address.loopback(1), new byte[0]),
                 new Forwarded(Address.loopback(1), new byte[0], Protection.NONE),
                 new Segment(0, 0, new byte[0]),
-                new SegmentAck(0, 0, 0));
+                new SegmentAck(0, 0, 0),
+                new KeyRequest(),
+                new UdpKeys(0, new byte[KEY_BYTES], new byte[KEY_BYTES]));
 
         private Examples() {}
     }
@@ -97,6 +107,9 @@ sealed interface TransportMessage extends Encodable {
                 new Segment(f.i32(channel), f.varint(sequence, 0, Segment.MAX_SEQUENCE), f.bytes(bytes, max));
             case SegmentAck(int channel, long next, long selective) ->
                 new SegmentAck(f.i32(channel), f.varint(next, 0, Segment.MAX_SEQUENCE), f.i64(selective));
+            case KeyRequest request -> request;
+            case UdpKeys(long session, byte[] requesterKey, byte[] responderKey) ->
+                new UdpKeys(f.u48(session), f.raw(requesterKey, KEY_BYTES), f.raw(responderKey, KEY_BYTES));
         };
     }
 

@@ -28,9 +28,7 @@ import org.jspecify.annotations.Nullable;
  * unvalidated address gets at most three times the bytes it sent. Packets are buffered until a {@link Handshake}
  * completes if the receiver's identity is unknown or if they would exceed that limit.
  */
-final class UdpSessions {
-    private static final int AMPLIFICATION = 3; // RFC 9000, section 8.1
-    private static final int MAX_PENDING_BYTES = 4 << 20;
+final class UdpSessions implements Datagrams {
     private static final long PENDING_TIMEOUT_NANOS = 2_000_000_000L; // the protocols have retried by then
     private static final int MIN_VALIDATED = 64; // cache size; an evicted address is validated again
     private static final int MAX_VALIDATED = 1024;
@@ -136,11 +134,8 @@ final class UdpSessions {
         return envelope.isEncrypted();
     }
 
-    Protection protection() {
-        return Protection.of(envelope);
-    }
-
-    int overheadBytes() {
+    @Override
+    public int overheadBytes() {
         return envelope.overheadBytes();
     }
 
@@ -166,6 +161,12 @@ final class UdpSessions {
     }
 
     // ---- receiving
+
+    @Override
+    public boolean receive(Address from, Address source, ByteBuffer packet, Inbox inbox) {
+        ByteBuffer body = decode(from, source, packet);
+        return body != null && inbox.onDatagram(body, from, Protection.of(envelope), senderValidated, null);
+    }
 
     /**
      * Decrypts a datagram and returns its body. Returns null if it is malformed, replayed, or has no messages for this
@@ -347,8 +348,8 @@ final class UdpSessions {
         return (int) (hash >>> 32) | 1;
     }
 
-    /** Returns whether the current input is a datagram from this address. */
-    boolean isSender(Address address) {
+    @Override
+    public boolean isSender(Address address) {
         return address.equals(sender);
     }
 
@@ -359,17 +360,13 @@ final class UdpSessions {
 
     // ---- sending
 
-    /** Returns how many bytes the amplification limit allows to this address now. */
-    int allowance(Address to) {
+    @Override
+    public int allowance(Address to) {
         return senderValidated || !to.equals(sender) ? Integer.MAX_VALUE : allowance;
     }
 
-    /**
-     * Sends a packet, immediately or after a handshake.
-     *
-     * @param isJoin whether it is for any process at the address, which must validate this node's first
-     */
-    void send(Address to, ByteBuffer body, boolean isJoin) {
+    @Override
+    public void send(Address to, ByteBuffer body, boolean isJoin) {
         boolean isReply = to.equals(sender);
         Peer peer = isReply ? null : peers.get(to);
         // It may be from a handshake with another process, before this node knew the member at that address.

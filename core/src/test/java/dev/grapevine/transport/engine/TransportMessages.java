@@ -7,6 +7,7 @@ import dev.grapevine.transport.engine.TransportMessage.Segment;
 import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
 import dev.grapevine.transport.engine.TransportMessage.Sender;
 import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -27,7 +28,16 @@ public final class TransportMessages {
         return List.of(
                 new Forward(member, new byte[3]),
                 new Forwarded(member, new byte[3], Protection.NONE),
+                new TransportMessage.KeyRequest(),
+                new TransportMessage.UdpKeys(1, new byte[32], new byte[32]),
                 new Segment(1, 0, new byte[3]),
                 new SegmentAck(1, 0, 0));
+    }
+
+    /** Returns what a relay sends for a message that it has received over TLS. */
+    public static TypedMessage forwardedOverTls(Address origin, TypedMessage message) {
+        Fields body = Fields.growingWriter();
+        message.visitFields(body);
+        return new Forwarded(origin, body.toByteArray(), Protection.TLS).typed();
     }
 }

@@ -44,6 +44,7 @@ final class BitcoinMachine implements Machine {
                 Peer peer = context.peers.find(stream);
                 if (peer != null) onBytes(peer, bytes);
             }
+            case Input.StreamSecured secured -> {}
             case Input.StreamDrained(long stream) -> {
                 Peer peer = context.peers.find(stream);
                 if (peer == null) break;

@@ -195,6 +195,8 @@ public final class Replay {
             case Input.StreamAccepted(long stream, var from) -> "stream " + stream + " from " + from;
             case Input.StreamConnected(long stream) -> "stream " + stream + " connected";
             case Input.StreamBytes(long stream, var bytes) -> bytes.remaining() + " bytes on stream " + stream;
+            case Input.StreamSecured secured ->
+                "stream " + secured.stream() + " has TLS with " + secured.peer().alternativeNames();
             case Input.StreamDrained(long stream) -> "stream " + stream + " has drained";
             case Input.StreamEnded(long stream) -> "the end of stream " + stream;
             case Input.StreamClosed(long stream, var reason) -> "stream " + stream + " closed, " + reason;

@@ -2,6 +2,7 @@ package dev.grapevine.sim.scenario;
 
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.RingEvent;
@@ -31,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 /** Creates the node machines of a cluster. Host 7 runs the member {@code n7}. */
 final class NodeFactory implements MachineFactory {
     private static final String KNOWN_PEERS = "known-peers";
+    private static final PeerIdentity CERTIFICATE = new PeerIdentity("", List.of(), Long.MAX_VALUE);
+    private static final long HANDSHAKE_NANOS = 6_000_000;
 
     private final MembershipSettings settings;
     private final RumorSettings rumors;
@@ -72,7 +75,14 @@ final class NodeFactory implements MachineFactory {
                 knownPeers instanceof NodeEvent.KnownPeersChanged(List<KnownPeer> peers) ? peers : List.of(),
                 protocolSettings,
                 transport);
-        return new NodeMachine(node, start.random(), this::intern);
+        NodeMachine machine = new NodeMachine(node, start.random(), this::intern);
+        return transport.tls() == null
+                ? machine
+                : new SimulatedTls(
+                        machine,
+                        peer -> CERTIFICATE,
+                        () -> HANDSHAKE_NANOS,
+                        start.random().split());
     }
 
     @Override
@@ -114,7 +124,7 @@ final class NodeFactory implements MachineFactory {
     /** Returns the membership view of a host's machine, or null if the host is down. */
     static @Nullable MembershipView view(Host host) {
         if (host.machine() instanceof ProtocolAdapter adapter) return adapter.view();
-        if (!(host.machine() instanceof NodeMachine node)) return null;
+        if (!(SimulatedTls.unwrap(host) instanceof NodeMachine node)) return null;
         Membership members = node.membership();
         return new MembershipView(
                 members.liveMembers(), members.digest(), members.isLeaving(), members::members, members::why);

@@ -220,7 +220,8 @@ public final class Scenario {
                 "ring-expected-members",
                 "transport",
                 "max-packet-bytes",
-                "encryption-mode"))
+                "encryption-mode",
+                "tls"))
             if (root.has(key)) throw root.error(key + " applies only to the native protocol, not to " + chosen);
         return others.get(chosen);
     }

@@ -161,7 +161,7 @@ public final class ScenarioRun {
     }
 
     boolean isEncrypted() {
-        return scenario.encrypted;
+        return scenario.encrypted || scenario.transport.tls() != null;
     }
 
     RunMetrics runMetrics() {

@@ -6,6 +6,7 @@ import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.engine.Admission;
 import dev.grapevine.transport.engine.TransportSettings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
@@ -58,7 +59,9 @@ final class SettingsParser {
 
     static TransportSettings transport(ConfigSection root) {
         String mode = root.choice("transport", List.of("auto", "tcp"), "auto");
-        String encryption = root.choice("encryption-mode", List.of("accept", "prefer", "require"), "require");
+        boolean tls = root.flag("tls");
+        String encryption = root.choice(
+                "encryption-mode", tls ? List.of("require") : List.of("accept", "prefer", "require"), "require");
         return new TransportSettings(
                 TransportMode.valueOf(mode.toUpperCase(Locale.ROOT)),
                 root.integer(
@@ -66,7 +69,8 @@ final class SettingsParser {
                         TransportSettings.DEFAULT.maxPacketBytes(),
                         TransportSettings.MIN_PACKET_BYTES,
                         TransportSettings.MAX_PACKET_BYTES),
-                EncryptionMode.valueOf(encryption.toUpperCase(Locale.ROOT)));
+                EncryptionMode.valueOf(encryption.toUpperCase(Locale.ROOT)),
+                tls ? Admission.ANY : null);
     }
 
     static ProtocolSettings protocolSettings(ConfigSection section) {

@@ -146,7 +146,7 @@ final class StateMetrics implements Observer {
 
     private void onWaitCompleted(Host host, Wait wait, ReplicationProgress progress) {
         waitTimes.add(sim.nowNanos() - wait.sinceNanos);
-        if (!(host.machine() instanceof NodeMachine writer)) return;
+        if (!(SimulatedTls.unwrap(host) instanceof NodeMachine writer)) return;
         // Without encryption, an attacker can forge any member's acknowledgement of a pending wait.
         if (wait.sinceNanos <= forgedNanos.getAsLong()) return;
         Origin origin = wait.update.origin();
@@ -243,6 +243,6 @@ final class StateMetrics implements Observer {
     }
 
     private static @Nullable StateReplica replica(Host host) {
-        return host.machine() instanceof NodeMachine node ? node.state() : null;
+        return SimulatedTls.unwrap(host) instanceof NodeMachine node ? node.state() : null;
     }
 }

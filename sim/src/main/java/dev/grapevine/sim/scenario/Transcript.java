@@ -52,6 +52,7 @@ public final class Transcript implements Observer {
                 line(atNanos, host, name + " resolved to " + addresses);
             case Input.Tick tick -> {}
             case Input.WallClock clock -> {}
+            case Input.StreamSecured secured -> {}
             case Input.StreamDrained drained -> {}
             case Input.StreamEnded ended -> {}
         }

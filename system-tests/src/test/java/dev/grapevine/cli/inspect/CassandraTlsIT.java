@@ -11,7 +11,6 @@ import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
-import dev.grapevine.runtime.TlsMachine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,9 +35,9 @@ class CassandraTlsIT {
         Machine member =
                 new MemberMachine(MemberSettings.of("gvtest", sockets.address(), List.of()), new SplittableRandom(1));
         SocketDriver host = loop.start(
-                tls == null ? member : new TlsMachine(member, tls),
+                member,
                 sockets,
-                DriverSettings.named("member", RejectedException::new),
+                DriverSettings.named("member", RejectedException::new).tls(tls == null ? null : tls::createSSLEngine),
                 event -> {});
         return host.address();
     }

@@ -11,9 +11,9 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
-import dev.grapevine.runtime.TlsMachine;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.DatagramSocket;
@@ -105,9 +105,10 @@ public final class CassandraObserver implements AutoCloseable {
             AtomicReference<String> tlsError = new AtomicReference<>("");
             loop = EventLoop.start("cassandra-observer");
             SocketDriver host = loop.start(
-                    tls == null ? machine : new TlsMachine(machine, tls),
+                    machine,
                     sockets,
                     DriverSettings.named("cassandra-observer", RejectedException::new)
+                            .tls(tls == null ? null : tls::createSSLEngine)
                             .maxStreams(2 * MAX_NODES, MAX_NODES)
                             .streamIdle(IDLE_TIMEOUT),
                     event -> dispatch(event, listener, tlsError));
@@ -147,7 +148,7 @@ public final class CassandraObserver implements AutoCloseable {
     private static void dispatch(
             Event event, Consumer<? super CassandraEvent> listener, AtomicReference<String> tlsError) {
         if (event instanceof CassandraEvent published) listener.accept(published);
-        else if (event instanceof TlsMachine.Rejected(String reason)) tlsError.set(reason);
+        else if (event instanceof RuntimeEvent.TlsFailed failed) tlsError.set(failed.message());
     }
 
     /** Returns the advertised address. */

@@ -78,6 +78,7 @@ public final class RedisMachine implements Machine {
             case Input.Tick tick -> {}
             case Input.WallClock clock -> {}
             case Input.Datagram datagram -> {}
+            case Input.StreamSecured secured -> {}
             case Input.StreamDrained drained -> {}
             case Input.Resolved resolved -> {}
         }

@@ -18,7 +18,6 @@ import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
-import dev.grapevine.runtime.TlsMachine;
 import dev.grapevine.store.DirectoryLock;
 import dev.grapevine.store.PrivateFile;
 import java.io.IOException;
@@ -99,10 +98,11 @@ public final class RedisNode implements AutoCloseable {
         this.departure = departure;
         this.listeners = new CopyOnWriteArrayList<>(listeners);
         DriverSettings limits = DriverSettings.named("redis-" + settings.busPort(), RejectedException::new)
+                .tls(tls == null ? null : tls::createSSLEngine)
                 .maxStreams(MAX_STREAMS, MAX_STREAMS)
                 .streamIdle(IDLE_TIMEOUT);
         Machine machine = new RedisMachine(settings, nodesConf, random);
-        this.host = loop.start(tls == null ? machine : new TlsMachine(machine, tls), bus, limits, this::onEvent);
+        this.host = loop.start(machine, bus, limits, this::onEvent);
     }
 
     /**

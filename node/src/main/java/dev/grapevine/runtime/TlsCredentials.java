@@ -1,0 +1,113 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.PeerIdentity;
+import java.nio.ByteBuffer;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A member's TLS context, and what a handshake with itself has shown. That is the only way to see into a context, and it
+ * also spares the first peer the 0.4 s of a JVM's first handshake.
+ *
+ * @param chain this node's certificates, its own first
+ * @param fault why the context rejects that chain, as the rest of a sentence about this node; null if it does not
+ */
+public record TlsCredentials(
+        SSLContext context,
+        List<X509Certificate> chain,
+        @Nullable String fault) implements StreamTls {
+    private static final Set<Integer> NAME_TYPES = Set.of(1, 2, 6, 7); // email, DNS, URI, IP: RFC 5280, section 4.2.1.6
+    private static final int MAX_ROUND_TRIPS = 3; // with a HelloRetryRequest
+
+    /** @throws IllegalArgumentException if the context has no certificate for TLS 1.3 */
+    public static TlsCredentials check(SSLContext context) {
+        TlsHandshake client = new TlsHandshake(newEngine(context), true);
+        TlsHandshake server = new TlsHandshake(newEngine(context), false);
+        ByteBuffer toClient = ByteBuffer.allocate(0);
+        Certificate[] chain = null;
+        SSLException failure = null;
+        for (int i = 0; i < MAX_ROUND_TRIPS && failure == null && !server.isComplete(); i++) {
+            toClient = server.step(client.step(toClient));
+            SSLSession session = server.engine.getHandshakeSession();
+            if (chain == null && session != null) chain = session.getLocalCertificates();
+            failure = client.failure() != null ? client.failure() : server.failure();
+        }
+        if (chain == null)
+            throw new IllegalArgumentException("tls has no certificate with a private key for TLS 1.3", failure);
+        return new TlsCredentials(
+                context,
+                Stream.of(chain).map(X509Certificate.class::cast).toList(),
+                failure == null ? null : TlsFault.describe(failure));
+    }
+
+    private static SSLEngine newEngine(SSLContext context) {
+        SSLEngine engine = context.createSSLEngine();
+        engine.setEnabledProtocols(new String[] {"TLSv1.3"});
+        return engine;
+    }
+
+    @Override
+    public SSLEngine newEngine() {
+        return newEngine(context);
+    }
+
+    @Override
+    public boolean isTransparent() {
+        return false;
+    }
+
+    /** An alert does not say what is wrong with a certificate, so this node's own check has to. */
+    @Override
+    public String describe(String peer, SSLException failure) {
+        if (!String.valueOf(failure.getMessage()).contains("Received fatal alert"))
+            return "refused " + peer + ", which " + TlsFault.describe(failure);
+        if (fault != null) return peer + " refused this node, which " + fault;
+        return peer + " refused this node's certificate: check that it trusts the CA "
+                + chain.getLast().getIssuerX500Principal() + ", and that its clock is right";
+    }
+
+    public PeerIdentity identity() {
+        return identityOf(chain.toArray(Certificate[]::new));
+    }
+
+    static PeerIdentity identityOf(Certificate[] chain) {
+        X509Certificate leaf = (X509Certificate) chain[0];
+        long notAfterMillis = Stream.of(chain)
+                .map(X509Certificate.class::cast)
+                .filter(each -> !each.getIssuerX500Principal()
+                        .equals(each.getSubjectX500Principal())) // a root is not validated
+                .mapToLong(each -> each.getNotAfter().getTime())
+                .reduce(leaf.getNotAfter().getTime(), Math::min);
+        return new PeerIdentity(leaf.getSubjectX500Principal().getName(), alternativeNames(leaf), notAfterMillis);
+    }
+
+    private static List<String> alternativeNames(X509Certificate certificate) {
+        try {
+            Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+            if (names == null) return List.of();
+            return names.stream()
+                    .filter(name -> NAME_TYPES.contains(name.getFirst()))
+                    .map(name -> canonicalName((String) name.get(1)))
+                    .toList();
+        } catch (CertificateParsingException e) {
+            return List.of();
+        }
+    }
+
+    /** Writes an IPv6 address as in RFC 5952, and leaves other subject alternative names as they are. */
+    public static String canonicalName(String name) {
+        Address address = name.contains(":") ? Address.parse("[" + name + "]", 1) : null;
+        return address == null ? name : address.host();
+    }
+}

@@ -1,0 +1,256 @@
+package dev.grapevine.sim.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.Profile;
+import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Observer;
+import dev.grapevine.sim.Simulation;
+import dev.grapevine.sim.TestRuns;
+import dev.grapevine.stack.NodeEvent;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.swim.MembershipSettings;
+import dev.grapevine.transport.PathChanged;
+import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.engine.Admission;
+import dev.grapevine.transport.engine.PeerRefused;
+import dev.grapevine.transport.engine.TlsCommand;
+import dev.grapevine.transport.engine.TransportSettings;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.ProcessSecret;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Whole nodes above {@link SimulatedTls}: probes, pairwise keys, eviction and expiry. */
+class TlsClusterTest {
+    private static final Admission BY_NAME = new Admission(List.of(), List.of(), "{name}");
+
+    private final Simulation sim = Simulation.of(5);
+    private final List<Event> events = new ArrayList<>();
+    private TransportMode mode = TransportMode.AUTO;
+    private long handshakeMillis = 5;
+    private long notAfterMillis = Long.MAX_VALUE;
+    private long startMillis;
+    private int handshakes;
+    private int datagrams;
+
+    TlsClusterTest() {
+        sim.onEvent(new Observer() {
+            @Override
+            public void performing(long atNanos, Host host, Effect effect) {
+                if (effect instanceof Effect.Publish(Event event) && !(event instanceof NodeEvent.KnownPeersChanged))
+                    events.add(event);
+                if (effect instanceof Effect.OpenStream) handshakes++;
+                if (effect instanceof Effect.SendDatagram sent) {
+                    datagrams++;
+                    assertThat(Envelope.claimsPairwiseKey(sent.packet())).isTrue();
+                }
+            }
+        });
+    }
+
+    /** Starts members that are named after their hosts, as their certificates are. */
+    private void cluster(int members) {
+        MembershipSettings lan = MembershipSettings.of(Profile.LAN);
+        for (int i = 0; i < members; i++)
+            join(sim.add(start -> {
+                startMillis = start.epochMillis();
+                NodeSettings settings = new NodeSettings(
+                        "sim",
+                        start.address().host(),
+                        start.epochMillis(),
+                        start.address(),
+                        Tags.NONE,
+                        null,
+                        ProcessSecret.generate(start.random()),
+                        lan,
+                        new RumorSettings(lan.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
+                        List.of(),
+                        ProtocolSettings.DEFAULT,
+                        TransportSettings.DEFAULT.withMode(mode).withTls(BY_NAME));
+                return new SimulatedTls(
+                        new NodeMachine(settings, start.random()),
+                        peer -> new PeerIdentity("", List.of(peer.host()), notAfterMillis),
+                        () -> handshakeMillis * 1_000_000,
+                        start.random().split());
+            }));
+        run(30);
+        assertThat(liveMembers()).containsOnly(members);
+    }
+
+    private Host host(int index) {
+        return sim.hosts().get(index);
+    }
+
+    private void join(Host host) {
+        sim.command(host, new MemberCommand.Join(List.of(host(0).address().toString())));
+    }
+
+    private void run(int seconds) {
+        sim.runFor(Duration.ofSeconds(seconds));
+    }
+
+    private List<Integer> liveMembers() {
+        return sim.hosts().stream()
+                .map(Host::machine)
+                .filter(Objects::nonNull)
+                .map(machine -> ((SimulatedTls) machine).node.membership().liveMembers())
+                .toList();
+    }
+
+    private void assertNobodyWasSuspected() {
+        assertThat(events)
+                .filteredOn(event -> event instanceof MemberChanged change
+                        && Set.of(Status.SUSPECT, Status.FAILED)
+                                .contains(change.member().status()))
+                .isEmpty();
+        assertThat(events).filteredOn(PathChanged.class::isInstance).isEmpty();
+    }
+
+    @Test
+    void probesNeedNoHandshakeOnceEachPairHasMet() {
+        int members = TestRuns.size(60, Integer.getInteger("tls.members", 300)); // more than the pool has connections
+        cluster(members);
+        run(2 * members);
+        handshakes = 0;
+        datagrams = 0;
+        run(60);
+        assertThat(datagrams).isGreaterThan(60 * members);
+        assertThat(handshakes).isZero();
+        assertNobodyWasSuspected();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aPendingHandshakeIsNotAFailedProbe(TransportMode transport) {
+        mode = transport;
+        cluster(8);
+        handshakeMillis = 2_500;
+        for (Host host : sim.hosts()) {
+            sim.command(host, new TlsCommand.Reauthenticate(false));
+            run(5);
+        }
+        run(30);
+        assertNobodyWasSuspected();
+    }
+
+    @Test
+    void peersGetNewKeysFromAMemberThatHasDroppedItsOwn() {
+        cluster(8);
+        sim.command(host(3), new TlsCommand.Reauthenticate(true));
+        run(30);
+        handshakes = 0;
+        run(30);
+        assertThat(handshakes).isZero();
+        assertNobodyWasSuspected();
+    }
+
+    @Test
+    void aCrashIsDetectedAndARestartJoins() {
+        cluster(5);
+        sim.crash(host(4));
+        run(10);
+        assertThat(liveMembers()).containsOnly(4);
+        sim.restart(host(4));
+        join(host(4));
+        run(2);
+        assertThat(liveMembers()).containsOnly(5);
+    }
+
+    @Test
+    void replayedPacketsAreIgnored() {
+        PacketCapture capture = PacketCapture.on(sim, 5_000);
+        cluster(3);
+        NodeMachine node = ((SimulatedTls) host(0).machine()).node;
+        long before = node.goodPackets();
+        capture.replayAll(null, host(0).address());
+        sim.runFor(Duration.ofMillis(100));
+        assertThat(node.badPackets(MalformedPacketException.Reason.REPLAYED)).isGreaterThan(30);
+        assertThat(node.goodPackets() - before)
+                .as("what 100 ms of probes bring")
+                .isLessThanOrEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aDeniedMemberIsEvictedAlthoughItHasKeys(TransportMode transport) {
+        mode = transport;
+        cluster(5);
+        for (int i = 0; i < 4; i++)
+            sim.command(
+                    host(i),
+                    new TlsCommand.SetAdmission(
+                            BY_NAME.denying(List.of(host(4).address().host()))));
+        run(15);
+        assertThat(liveMembers().subList(0, 4)).containsOnly(4);
+        assertThat(events).anyMatch(event -> event instanceof PeerRefused refused && refused.byPeer());
+    }
+
+    @Test
+    void keysEndWithTheirCertificatesAndTheClusterRecoversAnHourLater() {
+        cluster(3);
+        notAfterMillis = startMillis + 60_000;
+        for (Host host : sim.hosts()) sim.command(host, new TlsCommand.Reauthenticate(true));
+        run(32);
+        datagrams = 0;
+        run(3_600);
+        assertThat(datagrams).isZero();
+
+        notAfterMillis = Long.MAX_VALUE;
+        for (Host host : sim.hosts()) sim.command(host, new TlsCommand.Reauthenticate(false));
+        run(30);
+        assertThat(liveMembers()).containsOnly(3);
+        assertThat(datagrams).isPositive();
+    }
+
+    @Test
+    void aMemberWithoutKeysStillLeavesGracefully() {
+        cluster(20);
+        handshakeMillis = 800;
+        sim.command(host(7), new TlsCommand.Reauthenticate(false));
+        sim.command(host(7), new MemberCommand.Leave());
+        run(20);
+        assertNobodyWasSuspected();
+    }
+
+    @Test
+    void callersKeepTheirIdentityWhileRenewalsOverlapHandshakes() {
+        cluster(3);
+        handshakeMillis = 400;
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        for (int i = 0; i < 300; i++) {
+            notAfterMillis--;
+            if (i % 5 == 0) sim.command(host(i % 3), new TlsCommand.Reauthenticate(false));
+            sim.command(
+                    host(0),
+                    new RpcCommand.Request(
+                            host(1).address().host(), "echo", "", new byte[i % 4 * 1_000], 20_000_000_000L, 0));
+            sim.runFor(Duration.ofMillis(70));
+        }
+        run(10);
+        assertThat(events)
+                .filteredOn(event -> event instanceof RequestReceived request && request.identity() != null)
+                .size()
+                .isEqualTo(300);
+    }
+}

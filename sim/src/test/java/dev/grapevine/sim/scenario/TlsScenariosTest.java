@@ -1,0 +1,29 @@
+package dev.grapevine.sim.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The library's scenarios keep their invariants with TLS. */
+class TlsScenariosTest {
+    @Test
+    void reusedAddressesDoNotMergeClusters() {
+        withManySeeds("address-reuse", 1);
+    }
+
+    @Tag("nightly")
+    @ParameterizedTest
+    @CsvSource({"networks, 20", "years, 20", "leases, 5", "two-clusters, 1"})
+    void withManySeeds(String scenario, int seeds) {
+        for (int seed = 1; seed <= seeds; seed++)
+            assertThat(new ScenarioRun(Scenario.read(scenario, seed, Map.of("tls", "true")))
+                            .run()
+                            .violations())
+                    .as("seed %d", seed)
+                    .isEmpty();
+    }
+}
