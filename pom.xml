@@ -19,6 +19,7 @@
     <module>integrations/jackson</module>
     <module>integrations/micrometer</module>
     <module>integrations/seeds</module>
+    <module>integrations/tls</module>
     <module>integrations/spring-boot</module>
     <module>integrations/bom</module>
     <module>interop/serf</module>
@@ -141,6 +142,7 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>

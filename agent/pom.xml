@@ -12,6 +12,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency>
@@ -24,7 +25,6 @@
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId></dependency>
     <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId></dependency>
-    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
     <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId></dependency>
     <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId></dependency>
     <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId></dependency>

@@ -19,6 +19,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf-agent</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-redis</artifactId></dependency>

@@ -64,7 +64,8 @@ public final class Agent implements AutoCloseable, AgentControl {
         this.initial = initial;
         this.loader = loader;
         boolean isEncrypted = !keys.keys().isEmpty()
-                && initial.getEnum("encryption-mode", EncryptionMode.class) == EncryptionMode.REQUIRE;
+                && (initial.hasTls()
+                        || initial.getEnum("encryption-mode", EncryptionMode.class) == EncryptionMode.REQUIRE);
         this.keyring = new ClusterKeyring(node, keys, isEncrypted);
     }
 

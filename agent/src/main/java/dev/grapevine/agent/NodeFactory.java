@@ -1,9 +1,11 @@
 package dev.grapevine.agent;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.TlsOptions;
 import dev.grapevine.agent.keyring.LocalKeyring;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.runtime.HostName;
+import dev.grapevine.tls.PemTlsProvider;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
@@ -64,9 +66,28 @@ final class NodeFactory {
         if (!settings.getString("suspicion-timeout").isEmpty())
             builder.suspicionTimeout(settings.getDuration("suspicion-timeout"));
         if (settings.getBoolean("allow-plaintext")) builder.allowPlaintext();
+        if (settings.hasTls()) builder.tls(tls(settings));
         Path directory = settings.dataDirectory();
         if (directory != null) builder.dataDirectory(directory);
         return builder;
+    }
+
+    private static TlsOptions tls(Settings settings) {
+        TlsOptions tls = TlsOptions.of(new PemTlsProvider(
+                        file(settings, "tls.ca"), file(settings, "tls.certificate"), file(settings, "tls.private-key")))
+                .allow(settings.getList("tls.allow").toArray(String[]::new))
+                .deny(settings.getList("tls.deny").toArray(String[]::new));
+        if (!settings.getString("tls.deny-file").isEmpty()) tls = tls.denyFile(file(settings, "tls.deny-file"));
+        return settings.getString("tls.member-name").isEmpty()
+                ? tls
+                : tls.memberName(settings.getString("tls.member-name"));
+    }
+
+    private static Path file(Settings settings, String name) {
+        if (settings.getString(name).isEmpty())
+            throw new IllegalArgumentException(
+                    name + " is not set: TLS needs tls.ca, tls.certificate and tls.private-key");
+        return Path.of(settings.getString(name));
     }
 
     private static String hostName() {

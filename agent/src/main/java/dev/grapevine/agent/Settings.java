@@ -45,10 +45,19 @@ public final class Settings {
             suspicion-timeout = "" # overrides the profile's (lan: 400ms)
             reap-failed-after = 72h # how long a failed member and its services stay listed
             key = ""             # 32 bytes in Base64 or hex: grapevine keygen. Further keys, after commas, only decrypt
-            encryption-mode = require # accept, prefer, require: the stages of switching encryption on
+            encryption-mode = require # accept, prefer, require: the stages of switching encryption on, or of moving to TLS
             allow-plaintext = false # run without a key on an address other than loopback
             data-directory = ""  # empty to persist nothing
             tags {}              # attributes of this member that all others see
+            tls {
+              ca = ""                    # a PEM file with the CAs of the members, for mutual TLS in place of a key
+              certificate = ""           # a PEM file with this member's certificate and its chain
+              private-key = ""           # a PEM file with its key
+              allow = []                 # patterns of subject alternative names; empty admits all certificates of the CAs
+              deny = []                  # patterns of those that are refused
+              deny-file = ""             # more of them, one per line; reloaded, like the PEM files
+              member-name = ""           # a pattern that ties names to certificates, such as "{name}.example.org"
+            }
             http {
               address = "127.0.0.1:8500" # as Consul's; empty for none
               token = ""                 # required from clients; mandatory outside loopback
@@ -153,7 +162,10 @@ public final class Settings {
                     + name.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
             String value = environment.get(variable);
             if (value == null || name.equals("tags") || name.equals("services")) continue;
-            Object parsed = Set.of("http.names", "config-dir").contains(name) ? List.of(value.split(",")) : value;
+            Object parsed =
+                    Set.of("http.names", "config-dir", "tls.allow", "tls.deny").contains(name)
+                            ? List.of(value.split(","))
+                            : value;
             if (name.equals("join")) parsed = JoinSetting.split(value);
             config = config.withValue(name, ConfigValueFactory.fromAnyRef(parsed, "variable " + variable));
         }
@@ -163,6 +175,12 @@ public final class Settings {
     /** Returns a string setting; empty if it is not set. */
     String getString(String name) {
         return config.getString(name).strip();
+    }
+
+    /** Returns whether any setting of TLS between members is set. */
+    boolean hasTls() {
+        return !Set.of("", List.of())
+                .containsAll(config.getObject("tls").unwrapped().values());
     }
 
     boolean getBoolean(String name) {

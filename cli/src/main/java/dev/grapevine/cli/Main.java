@@ -58,6 +58,7 @@ import picocli.CommandLine.ParameterException;
             InspectCommand.class,
             KeygenCommand.class,
             KeyringCommand.class,
+            TlsCommand.class,
             SerfCommand.class,
             DemoCommand.class,
             SimCommand.class,

@@ -49,16 +49,27 @@ class ArchitectureTest {
             entry("testkit", Set.of("core", "node", "sim")),
             entry("micrometer", Set.of("core", "node")),
             entry("seeds", Set.of("core", "node")),
+            entry("tls", Set.of("core", "node")),
             entry("serf", Set.of("core", "node")),
             entry("redis", Set.of("core", "node")),
             entry("cassandra", Set.of("core", "node")),
             entry("bitcoin", Set.of("core", "node")),
             entry("serf-agent", Set.of("core", "node", "serf")),
-            entry("agent", Set.of("core", "node", "micrometer", "seeds")),
+            entry("agent", Set.of("core", "node", "micrometer", "seeds", "tls")),
             entry("examples", Set.of("core", "node")),
             entry(
                     "cli",
-                    Set.of("core", "node", "sim", "agent", "serf", "serf-agent", "redis", "cassandra", "bitcoin")));
+                    Set.of(
+                            "core",
+                            "node",
+                            "sim",
+                            "agent",
+                            "tls",
+                            "serf",
+                            "serf-agent",
+                            "redis",
+                            "cassandra",
+                            "bitcoin")));
 
     private static final List<String> MODULES =
             ALLOWED_DEPENDENCIES.keySet().stream().sorted().toList();

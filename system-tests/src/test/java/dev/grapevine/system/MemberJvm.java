@@ -8,11 +8,11 @@ import java.util.stream.Stream;
 
 /** The JVM of a test program that embeds the library. */
 public final class MemberJvm {
-    /** Our own classes and SLF4J. The service loader would open each of the tests' hundred other jars. */
+    /** Our own classes, SLF4J and Bouncy Castle. The service loader would open each of the tests' hundred other jars. */
     private static final String CLASS_PATH = Stream.of(
                     System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
                             .split(File.pathSeparator))
-            .filter(entry -> Path.of(entry).getFileName().toString().matches(".*classes|(grapevine|slf4j)-.*"))
+            .filter(entry -> Path.of(entry).getFileName().toString().matches(".*classes|(grapevine|slf4j|bc[a-z]+)-.*"))
             .collect(Collectors.joining(File.pathSeparator));
 
     private MemberJvm() {}

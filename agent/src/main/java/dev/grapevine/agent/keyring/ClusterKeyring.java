@@ -98,7 +98,7 @@ public final class ClusterKeyring {
         }
     }
 
-    /** Returns whether this agent has a key and accepts nothing but packets that are encrypted with one. */
+    /** Returns whether this agent has a key and accepts no plaintext. */
     public boolean isEncrypted() {
         return isEncrypted;
     }

@@ -3,6 +3,7 @@ package dev.grapevine.agent.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.grapevine.tls.internal.PemFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class PemFilesTest {
                 .withMessageContaining(message)
                 .withMessageNotContaining("\n");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> PemFiles.clientContext(null, chain, key))
+                .isThrownBy(() -> PemFiles.context(null, chain, key))
                 .withMessageContaining(message)
                 .withMessageNotContaining("\n");
     }
@@ -52,8 +53,7 @@ class PemFilesTest {
 
         assertThat(subjects(PemFiles.keyStore(chain, key))).containsExactly("CN=" + kind, "CN=ca");
         assertThat(ReloadingKeyStore.context(chain, key)).isNotNull();
-        assertThat(PemFiles.clientContext(VECTORS.resolve("ca.pem"), chain, key))
-                .isNotNull();
+        assertThat(PemFiles.context(VECTORS.resolve("ca.pem"), chain, key)).isNotNull();
     }
 
     @Test

@@ -4,6 +4,7 @@ import dev.grapevine.agent.Agent;
 import dev.grapevine.agent.JoinSetting;
 import dev.grapevine.agent.Settings;
 import dev.grapevine.cli.ExitCode;
+import dev.grapevine.cli.output.CertificateOptions;
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Logging;
 import dev.grapevine.cli.output.Output;
@@ -86,8 +87,11 @@ public final class AgentCommand implements Callable<Integer> {
             names = "--encryption-mode",
             paramLabel = "MODE",
             description =
-                    "accept, prefer or require (default): the stages of switching encryption on by rolling restarts.")
+                    "accept, prefer or require (default): the stages of switching encryption or TLS on by rolling restarts.")
     private @Nullable String encryptionMode;
+
+    @Mixin
+    private CertificateOptions certificates = new CertificateOptions();
 
     @Option(
             names = "--join",
@@ -165,6 +169,7 @@ public final class AgentCommand implements Callable<Integer> {
         if (transport != null) overrides.put("transport", transport);
         if (maxPacketBytes != null) overrides.put("max-packet-bytes", maxPacketBytes);
         if (encryptionMode != null) overrides.put("encryption-mode", encryptionMode);
+        certificates.addTo(overrides);
         if (seeds != null)
             overrides.put(
                     "join",

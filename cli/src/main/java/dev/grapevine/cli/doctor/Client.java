@@ -2,18 +2,25 @@ package dev.grapevine.cli.doctor;
 
 import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.MachineObserver;
+import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
+import dev.grapevine.runtime.TlsCredentials;
 import dev.grapevine.stack.Diagnosis;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.engine.Admission;
 import dev.grapevine.transport.engine.CheckPath;
+import dev.grapevine.transport.engine.PeerRefused;
 import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
@@ -31,7 +38,11 @@ final class Client implements AutoCloseable {
      * @param keys null for plaintext
      * @param port the local port that the member tries to reach; 0 for any
      */
-    record Settings(String cluster, @Nullable EncryptionKeys keys, int port) {}
+    record Settings(
+            String cluster,
+            @Nullable EncryptionKeys keys,
+            @Nullable TlsCredentials tls,
+            int port) {}
 
     private static final long ACK_TIMEOUT_NANOS = 400_000_000; // covers a round trip between continents
     private static final long BUFFER_BYTES = 1 << 20;
@@ -39,6 +50,8 @@ final class Client implements AutoCloseable {
 
     private final EventLoop loop;
     private final SocketDriver driver;
+    private final ClientMachine machine;
+    private volatile @Nullable String refusal;
 
     /**
      * @param port the local port; 0 for any
@@ -55,7 +68,7 @@ final class Client implements AutoCloseable {
                 settings.cluster(),
                 settings.keys(),
                 ProcessSecret.generate(new SecureRandom()),
-                transport,
+                transport.withTls(settings.tls() == null ? null : Admission.ANY),
                 ACK_TIMEOUT_NANOS,
                 BUFFER_BYTES,
                 SESSION_IDLE_NANOS);
@@ -69,11 +82,32 @@ final class Client implements AutoCloseable {
                 NodeMachine.PROTOCOL,
                 NodeMachine.PROTOCOL);
         loop = EventLoop.start("doctor");
+        machine = new ClientMachine(config, self);
         driver = loop.start(
-                new ClientMachine(config, self),
+                machine,
                 sockets,
-                DriverSettings.named("doctor", RejectedException::new),
-                event -> {});
+                DriverSettings.named("doctor", RejectedException::new).tls(settings.tls()),
+                event -> {},
+                new MachineObserver() {
+                    @Override
+                    public boolean wants(Event event) { // before the request completes, unlike a listener
+                        if (event instanceof PeerRefused refused) refusal = refused.message();
+                        if (event instanceof RuntimeEvent.TlsFailed failed) refusal = failed.message();
+                        return false;
+                    }
+                });
+    }
+
+    /** Returns why the last connection was refused for a reason of TLS; null if none was. */
+    @Nullable
+    String refusal() {
+        return refusal;
+    }
+
+    /** Returns the certificate of the last member that has responded; null without TLS. */
+    @Nullable
+    PeerIdentity certificate() {
+        return machine.certificate();
     }
 
     /** Returns the port on which this client answers UDP and TCP probes. */

@@ -7,6 +7,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.membership.Member;
 import dev.grapevine.stack.Diagnosis;
 import dev.grapevine.transport.engine.CheckPath;
@@ -68,6 +69,7 @@ final class ClientMachine implements Machine, TransportHost {
     private final long[] badPackets = new long[Reason.values().length];
     private Effects effects = new Effects();
     private long nowNanos;
+    private volatile @Nullable PeerIdentity certificate;
     private long startMillis; // the wall clock at time 0
 
     ClientMachine(Transport.Config config, Member self) {
@@ -179,11 +181,17 @@ final class ClientMachine implements Machine, TransportHost {
     @Override
     public void onMessage(TypedMessage message, Source from) {
         if (!(message.message() instanceof Diagnosis(int id, Diagnosis.Response response))) return;
+        if (from.peer() != null) certificate = from.peer().identity();
         for (Pending request : List.copyOf(pending)) if (request.id() == id) complete(request, response, null);
     }
 
     @Override
     public void onExchangeFailed(Address peer, int id, CloseReason reason) {
         for (Pending request : List.copyOf(pending)) if (request.id() == id) complete(request, null, reason);
+    }
+
+    @Nullable
+    PeerIdentity certificate() {
+        return certificate;
     }
 }

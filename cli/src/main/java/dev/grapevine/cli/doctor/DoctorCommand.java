@@ -1,5 +1,6 @@
 package dev.grapevine.cli.doctor;
 
+import dev.grapevine.cli.output.CertificateOptions;
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
@@ -61,6 +62,9 @@ public final class DoctorCommand implements Callable<Integer> {
     private KeyOptions keys = new KeyOptions();
 
     @Mixin
+    private CertificateOptions certificates = new CertificateOptions();
+
+    @Mixin
     private Output output = new Output();
 
     @Override
@@ -69,7 +73,7 @@ public final class DoctorCommand implements Callable<Integer> {
         output.checkRange("--port", port, 0, 65_535);
         InetSocketAddress name = output.unresolvedAddress(target, DEFAULT_PORT);
         if (name.getPort() == 0) throw output.usageError(target + " is not an address like 10.0.0.5:" + DEFAULT_PORT);
-        Client.Settings settings = new Client.Settings(cluster, keyring(), port);
+        Client.Settings settings = new Client.Settings(cluster, keyring(), certificates.load(output), port);
         DoctorResult result = diagnose(name, settings);
         return output.show(result, result.page(), result.healthy());
     }

@@ -30,6 +30,7 @@ final class Examination {
             "mtu-back",
             "cluster",
             "key",
+            "tls",
             "version",
             "advertised-address",
             "clock",
@@ -49,11 +50,18 @@ final class Examination {
 
     /** Runs all checks that are possible; the others are missing from {@link #findings}. */
     void run(int maxPeers, Output output) throws IOException, InterruptedException {
+        String refusal = contact.refusal();
+        if (refusal != null && !contact.hasResponse()) {
+            findings.add(Finding.ok("tcp", "connected"));
+            findings.add(IdentityFindings.refused(refusal, settings));
+            return;
+        }
         IdentityFindings identityFindings = new IdentityFindings(contact, settings);
         findings.addAll(List.of(
                 PathFindings.tcp(contact),
                 identityFindings.cluster(),
                 identityFindings.key(),
+                identityFindings.tls(),
                 identityFindings.version()));
         Diagnosis.Identity identity = contact.identity();
         TransportSettings transport = identity == null ? TransportSettings.DEFAULT : identity.transport();
@@ -79,11 +87,15 @@ final class Examination {
 
     private void checkBack(MemberSession session, Diagnosis.Identity identity, boolean usesUdp)
             throws IOException, InterruptedException {
-        if (settings.keys() == null
-                && identity.hasKey()
-                && identity.transport().encryption() != EncryptionMode.ACCEPT) {
+        boolean isFirstStage = identity.transport().encryption() == EncryptionMode.ACCEPT;
+        boolean probesWithTls = identity.hasTls() && !isFirstStage;
+        boolean probesWithKey = identity.hasKey() && identity.hasTls() == isFirstStage;
+        if (probesWithTls && settings.tls() == null || probesWithKey && settings.keys() == null) {
             for (String check : List.of("udp-back", "tcp-back", "mtu-back"))
-                findings.add(Finding.unknown(check, "needs the key, because the member's probes are encrypted"));
+                findings.add(Finding.unknown(
+                        check,
+                        "needs " + (probesWithTls ? "a certificate" : "the key")
+                                + ", because the member's probes are encrypted"));
             return;
         }
         PathStatus path;

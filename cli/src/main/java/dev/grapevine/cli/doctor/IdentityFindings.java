@@ -1,10 +1,12 @@
 package dev.grapevine.cli.doctor;
 
 import dev.grapevine.cli.output.KeyOptions;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.internal.Version;
 import dev.grapevine.stack.Diagnosis;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.wire.MalformedPacketException.Reason;
+import java.time.Instant;
 import java.util.Locale;
 
 /** Judges cluster name, key and version. A packet's header is checked for version, cluster and key, in that order. */
@@ -41,7 +43,33 @@ final class IdentityFindings {
         return contact.wasRejectedFor(Reason.UNKNOWN_KEY) || contact.wasRejectedFor(Reason.DECRYPTION_FAILED);
     }
 
+    /** @param sentence a cause, a colon and a remedy */
+    static Finding refused(String sentence, Client.Settings settings) {
+        if (settings.tls() == null)
+            return Finding.failed(
+                    "tls", "tls-required", "the member requires TLS", "Pass --tls-ca, --tls-cert and --tls-key");
+        int colon = sentence.lastIndexOf(": ");
+        String remedy = Character.toUpperCase(sentence.charAt(colon + 2)) + sentence.substring(colon + 3);
+        return Finding.failed("tls", "tls-refused", sentence.substring(0, colon), remedy);
+    }
+
+    Finding tls() {
+        if (settings.tls() == null) {
+            Diagnosis.Identity identity = contact.identity();
+            return identity == null || identity.hasTls()
+                    ? Finding.unknown("tls", "no certificate was given here")
+                    : Finding.ok("tls", "none; the member has no certificate");
+        }
+        PeerIdentity certificate = contact.certificate();
+        if (certificate == null) return Finding.unknown("tls", "no member of this cluster has responded");
+        return Finding.ok(
+                "tls",
+                "the member is " + certificate.alternativeNames() + " until "
+                        + Instant.ofEpochMilli(certificate.notAfterMillis()));
+    }
+
     Finding key() {
+        if (settings.tls() != null) return Finding.skipped("key", "TLS is used instead");
         String setKey = "Set " + KeyOptions.VARIABLE + " or --key-file to the cluster's key";
         if (contact.wasRejectedFor(Reason.ENCRYPTION_MISMATCH))
             return settings.keys() == null

@@ -1,9 +1,9 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.agent.http.PemFiles;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
+import dev.grapevine.tls.internal.PemFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -120,7 +120,7 @@ public final class InspectRedisCommand implements Callable<Integer> {
         if ((certificate == null) != (key == null)) throw output.usageError("--cert and --key must be given together");
         if (!tls && authorities == null && certificate == null && serverName == null) return null;
         return new RedisClient.Tls(
-                output.validated(() -> PemFiles.clientContext(authorities, certificate, key)), authorities != null);
+                output.validated(() -> PemFiles.context(authorities, certificate, key)), authorities != null);
     }
 
     private boolean confirmJoin() throws IOException {

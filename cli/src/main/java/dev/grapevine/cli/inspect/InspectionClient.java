@@ -4,12 +4,16 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.stack.Inspection;
 import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.transport.engine.FrameDecoder;
+import dev.grapevine.transport.engine.Refusal;
 import dev.grapevine.transport.engine.StreamSession;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.ProcessSecret;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,11 +32,12 @@ final class InspectionClient {
      * Prepares a request.
      *
      * @param keys null for a plaintext cluster
-     * @param secret fresh for every request
      * @param member the member to report on; empty for all
      */
-    InspectionClient(String cluster, @Nullable EncryptionKeys keys, byte[] secret, String member) {
-        cipher = new StreamSession(new Envelope(cluster, keys, secret), 1, 0);
+    InspectionClient(String cluster, @Nullable EncryptionKeys keys, boolean isInsideTls, String member) {
+        Envelope envelope =
+                new Envelope(cluster, isInsideTls ? null : keys, ProcessSecret.generate(new SecureRandom()));
+        cipher = isInsideTls ? StreamSession.insideTls(envelope, 1, "") : new StreamSession(envelope, 1, 0);
         request = new TypedMessage(Inspection.TYPE, new Inspection.Request(member));
     }
 
@@ -60,8 +65,12 @@ final class InspectionClient {
      * @throws IllegalStateException if the node has disabled inspection
      */
     @Nullable
-    InspectionReport received(ByteBuffer chunk) {
+    InspectionReport received(ByteBuffer chunk, String node) throws IOException {
         for (ByteBuffer packet; (packet = frames.next(chunk)) != null; ) {
+            Refusal refusal = Refusal.in(packet);
+            if (refusal == Refusal.TLS_REQUIRED)
+                throw new IOException(node + " requires TLS: see --tls-ca, --tls-cert and --tls-key");
+            if (refusal != null) throw new IOException(node + " refused this client, which " + refusal.predicate());
             if (!cipher.isReady()) {
                 cipher.onServerHello(packet);
                 continue;

@@ -1,11 +1,12 @@
 package dev.grapevine.cli.inspect;
 
+import dev.grapevine.cli.output.CertificateOptions;
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Output;
+import dev.grapevine.runtime.TlsCredentials;
 import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.MalformedPacketException;
-import dev.grapevine.wire.ProcessSecret;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -13,8 +14,9 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
-import java.security.SecureRandom;
 import java.util.List;
+import java.util.Objects;
+import javax.net.ssl.SSLException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -34,6 +36,9 @@ final class TargetNode {
     private String cluster = "default";
 
     @Mixin
+    private CertificateOptions certificates = new CertificateOptions();
+
+    @Mixin
     private KeyOptions keys = new KeyOptions();
 
     /**
@@ -45,10 +50,11 @@ final class TargetNode {
         List<byte[]> keyList = keys.load(output);
         EncryptionKeys keyRing = keyList.isEmpty() ? null : EncryptionKeys.of(keyList.getFirst());
         InetSocketAddress address = output.address(hostAndPort, DEFAULT_PORT);
-        InspectionClient client =
-                new InspectionClient(cluster, keyRing, ProcessSecret.generate(new SecureRandom()), member);
+        TlsCredentials tls = certificates.load(output);
+        InspectionClient client = new InspectionClient(cluster, keyRing, tls != null, member);
 
-        try (Socket socket = new Socket()) {
+        try (Socket socket =
+                tls == null ? new Socket() : tls.context().getSocketFactory().createSocket()) {
             socket.connect(address, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             byte[] buffer = new byte[1 << 16];
@@ -59,11 +65,13 @@ final class TargetNode {
                     throw new IOException(
                             describeClose(address, hostAndPort + " closed the connection: see 'grapevine doctor'"));
 
-                InspectionReport report = client.received(ByteBuffer.wrap(buffer, 0, count));
+                InspectionReport report = client.received(ByteBuffer.wrap(buffer, 0, count), hostAndPort);
                 if (report != null) return report;
             }
         } catch (SocketTimeoutException e) {
             throw new IOException(hostAndPort + " did not respond within " + TIMEOUT_MILLIS / 1000 + " s");
+        } catch (SSLException e) {
+            throw new IOException(Objects.requireNonNull(tls).describe(hostAndPort, e), e);
         } catch (ConnectException e) {
             throw new IOException("nothing listens at " + hostAndPort + " (" + e.getMessage() + ")");
         } catch (SocketException e) {

@@ -70,6 +70,11 @@ public final class GrapevineMetrics implements MeterBinder {
                     .tag("node", node.name())
                     .description("Time since this node last knew that it had all the state that a peer had")
                     .register(registry);
+        else if (metric.equals("certificate_remaining_millis"))
+            TimeGauge.builder("grapevine.certificate.remaining", this, TimeUnit.MILLISECONDS, value)
+                    .tag("node", node.name())
+                    .description("Time until this node's certificate expires; only with TLS")
+                    .register(registry);
         else if (metric.startsWith("bad_packets_"))
             FunctionCounter.builder("grapevine.packets.bad", this, value)
                     .tags("node", node.name(), "reason", metric.substring("bad_packets_".length()))

@@ -20,7 +20,12 @@ import org.springframework.core.env.Environment;
 /** Starts a node with the application and closes it on shutdown. */
 @AutoConfiguration
 @ConditionalOnBooleanProperty(name = "grapevine.enabled", matchIfMissing = true)
-@EnableConfigurationProperties({GrapevineProperties.class, RegistrationProperties.class, SeedProviderProperties.class})
+@EnableConfigurationProperties({
+    GrapevineProperties.class,
+    RegistrationProperties.class,
+    SeedProviderProperties.class,
+    TlsProperties.class
+})
 class GrapevineAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean

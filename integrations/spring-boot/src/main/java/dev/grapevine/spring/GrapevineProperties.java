@@ -31,7 +31,7 @@ import org.springframework.util.unit.DataSize;
  * @param maxPacketBytes largest UDP payload that path MTU discovery tries
  * @param seeds members to join, as HOST:PORT; a host name stands for all its addresses
  * @param encryptionKey 32 bytes in Base64, the same on all members; generate one with "grapevine keygen"
- * @param encryptionMode how a node with a key treats plaintext; accept and prefer are for switching encryption on or off
+ * @param encryptionMode accept and prefer are the stages of switching encryption on or off, or of moving from a key to TLS
  * @param allowPlaintext whether to allow unencrypted traffic on a non-loopback address
  * @param dataDirectory directory in which the node persists its state
  * @param tags tags of this node, visible to all members

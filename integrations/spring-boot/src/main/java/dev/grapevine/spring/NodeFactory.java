@@ -100,6 +100,7 @@ final class NodeFactory {
         set("transport", properties.transport(), builder::transport);
         set("max-packet-bytes", properties.maxPacketBytes(), builder::maxPacketBytes);
         set("encryption-key", properties.encryptionKey(), builder::encryptionKey);
+        set("tls", BundleTlsProvider.options(context), builder::tls);
         set("encryption-mode", properties.encryptionMode(), builder::encryptionMode);
         if (properties.allowPlaintext()) builder.allowPlaintext();
         if (properties.disableInspection()) builder.disableInspection();

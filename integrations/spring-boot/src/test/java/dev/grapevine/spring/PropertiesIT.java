@@ -42,6 +42,7 @@ class PropertiesIT {
         List<String> settings = Arrays.stream(Grapevine.Builder.class.getMethods())
                 .filter(method -> method.getReturnType() == Grapevine.Builder.class)
                 .map(Method::getName)
+                .map(name -> name.equals("tls") ? "tls.bundle" : name)
                 .filter(name -> !name.equals("seedProvider")) // beans, and one group of properties for each provider
                 .map(name -> "grapevine." + name.replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT))
                 .toList();
@@ -125,5 +126,15 @@ class PropertiesIT {
                     .withBean(SeedProvider.class, () -> node -> List.of("127.0.0.1:" + peer.port()))
                     .run(context -> context.getBean(Grapevine.class).awaitMembers(2));
         }
+    }
+
+    @Test
+    void theKeyIsNotPrinted() {
+        String key = "01".repeat(32);
+        application
+                .withPropertyValues("grapevine.encryption-key=" + key)
+                .run(context -> assertThat(
+                                context.getBean(GrapevineProperties.class).toString())
+                        .doesNotContain(key));
     }
 }

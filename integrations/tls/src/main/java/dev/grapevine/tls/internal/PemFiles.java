@@ -1,4 +1,4 @@
-package dev.grapevine.agent.http;
+package dev.grapevine.tls.internal;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -42,14 +42,14 @@ public final class PemFiles {
     private PemFiles() {}
 
     /**
-     * Returns a client's TLS context; the JVM's default one if no file is given.
+     * Returns a TLS context; the JVM's default one if no file is given.
      *
      * @param authorities the trusted certificates; null for those that the JVM trusts
-     * @param chain the client's certificate chain; null for none
+     * @param chain this side's certificate chain; null for none
      * @param key its private key
      * @throws IllegalArgumentException if a file cannot be used; the message is one line that names it
      */
-    public static SSLContext clientContext(@Nullable Path authorities, @Nullable Path chain, @Nullable Path key) {
+    public static SSLContext context(@Nullable Path authorities, @Nullable Path chain, @Nullable Path key) {
         try {
             if (authorities == null && chain == null) return SSLContext.getDefault();
             SSLContext context = SSLContext.getInstance("TLS");
@@ -68,7 +68,7 @@ public final class PemFiles {
      *
      * @throws IllegalArgumentException if a file cannot be used; the message is one line that names it
      */
-    static KeyStore keyStore(Path chain, Path key) {
+    public static KeyStore keyStore(Path chain, Path key) {
         Certificate[] certificates = certificates(chain);
         PrivateKey privateKey = privateKey(key, certificates[0].getPublicKey(), chain);
         try {
@@ -102,7 +102,8 @@ public final class PemFiles {
         return store;
     }
 
-    private static Certificate[] certificates(Path file) {
+    /** Returns the certificates in a file, at least one. */
+    public static Certificate[] certificates(Path file) {
         List<Certificate> certificates = new ArrayList<>();
         byte[] content = read(file);
         try {
@@ -127,7 +128,7 @@ public final class PemFiles {
         return CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(der));
     }
 
-    private static PrivateKey privateKey(Path file, PublicKey publicKey, Path chain) {
+    static PrivateKey privateKey(Path file, PublicKey publicKey, Path chain) {
         PrivateKeyInfo info = privateKeyInfo(file);
         String mismatch = file + " is not the key of the first certificate in " + chain;
         try {
@@ -179,7 +180,8 @@ public final class PemFiles {
         return new PEMParser(new StringReader(text.replace("\uFEFF", ""))); // some editors write a byte order mark
     }
 
-    private static byte[] read(Path file) {
+    /** Returns the content of a file. */
+    public static byte[] read(Path file) {
         try {
             return Files.readAllBytes(file);
         } catch (IOException e) {

@@ -1,0 +1,5 @@
+/** Certificates for mutual TLS from PEM files. */
+@NullMarked
+package dev.grapevine.tls;
+
+import org.jspecify.annotations.NullMarked;
