@@ -57,7 +57,11 @@ public final class FlowBench implements Callable<Integer> {
                     "Keep results and plots in docs/reference/performance, and put the tables in docs/reference/performance.md. Otherwise they go to bench/peers/target/flow, where the members' logs are.")
     private boolean publishes;
 
-    @Option(names = "--topic-libraries", split = ",", paramLabel = "NAME", description = "Also: hazelcast, tcp, aeron.")
+    @Option(
+            names = "--topic-libraries",
+            split = ",",
+            paramLabel = "NAME",
+            description = "Also: tls, jgroups_tls, hazelcast, tcp, aeron.")
     private List<Library> topicLibraries =
             List.of(Library.GRAPEVINE, Library.JGROUPS, Library.ENCRYPTED, Library.AWAITED);
 

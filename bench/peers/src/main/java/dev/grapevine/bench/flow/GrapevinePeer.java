@@ -5,9 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.TlsOptions;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
+import dev.grapevine.bench.peers.BenchTls;
 import dev.grapevine.core.Guarantee;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +28,11 @@ final class GrapevinePeer implements Peer {
     private final PendingWrites writes = new PendingWrites();
     private final AtomicLong suspicions = new AtomicLong();
 
-    GrapevinePeer(Library variant, int index) {
+    GrapevinePeer(Library variant, int index, Path work) throws IOException, GeneralSecurityException {
         Grapevine.Builder builder = Grapevine.builder("m" + index).bind("127.0.0.1:" + (FIRST_PORT + index));
         if (index > 0) builder.seeds("127.0.0.1:" + FIRST_PORT);
         if (variant == Library.ENCRYPTED) builder.encryptionKey("a key for this benchmark alone..".getBytes(UTF_8));
+        if (variant == Library.TLS) builder.tls(TlsOptions.of(BenchTls.context(work)));
         awaitsPublish = variant == Library.AWAITED;
         node = builder.start();
         node.onMember(change -> {

@@ -1,5 +1,6 @@
 package dev.grapevine.bench.flow;
 
+import dev.grapevine.bench.peers.BenchTls;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -9,9 +10,11 @@ enum Library {
     GRAPEVINE("Grapevine"),
     /** Grapevine with an encryption key. */
     ENCRYPTED("Grapevine, encrypted"),
+    TLS("Grapevine, TLS"),
     /** Grapevine with a publisher that waits for each {@code publish}. */
     AWAITED("Grapevine, awaited"),
     JGROUPS("JGroups"),
+    JGROUPS_TLS("JGroups, TLS"),
     HAZELCAST("Hazelcast"),
     INFINISPAN("Infinispan"),
     TCP("plain TCP"),
@@ -28,7 +31,7 @@ enum Library {
     }
 
     boolean isGrapevine() {
-        return this == GRAPEVINE || this == ENCRYPTED || this == AWAITED;
+        return this == GRAPEVINE || this == ENCRYPTED || this == TLS || this == AWAITED;
     }
 
     /** Returns the JVM options that the library's manual asks for. */
@@ -47,8 +50,9 @@ enum Library {
     /** Starts member {@code index} of {@code count} in this process. */
     Peer start(int index, int count, Path work) throws Exception {
         return switch (this) {
-            case GRAPEVINE, ENCRYPTED, AWAITED -> new GrapevinePeer(this, index);
-            case JGROUPS -> new JGroupsPeer(index, count);
+            case GRAPEVINE, ENCRYPTED, TLS, AWAITED -> new GrapevinePeer(this, index, work);
+            case JGROUPS -> new JGroupsPeer(index, count, null);
+            case JGROUPS_TLS -> new JGroupsPeer(index, count, BenchTls.context(work));
             case HAZELCAST -> new HazelcastPeer(index);
             case INFINISPAN -> new InfinispanPeer(index, count);
             case TCP -> new TcpPeer(index, count);

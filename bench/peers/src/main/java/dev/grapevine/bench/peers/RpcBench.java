@@ -1,7 +1,10 @@
 package dev.grapevine.bench.peers;
 
 import com.sun.management.OperatingSystemMXBean;
+import dev.grapevine.TlsOptions;
+import dev.grapevine.transport.TransportMode;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -13,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import javax.net.ssl.SSLContext;
 
 /**
  * Compares RPC throughput and latency across libraries. All libraries run in this process and are measured in
@@ -29,7 +33,7 @@ public final class RpcBench {
 
     private RpcBench() {}
 
-    /** Arguments: seconds per round (0.5), threads per member (4), cluster sizes (2,5,10), then libraries (all). */
+    /** Arguments: seconds per round (0.5), threads per member (4), cluster sizes (2,5,10), then libraries (the unencrypted ones). */
     public static void main(String[] arguments) throws Exception {
         double seconds = arguments.length > 0 ? Double.parseDouble(arguments[0]) : 0.5;
         int threads = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 4;
@@ -48,11 +52,22 @@ public final class RpcBench {
 
     private static void compare(int members, int threads, double seconds, List<String> libraries) throws Exception {
         Map<String, Callable<RpcCluster>> factories = new LinkedHashMap<>();
-        factories.put("Grapevine", () -> new GrapevineRpc(members));
-        factories.put("JGroups-TCP", () -> new JGroupsRpc(members, "tcp.xml"));
-        factories.put("JGroups-UDP", () -> new JGroupsRpc(members, "udp.xml"));
+        factories.put("Grapevine", () -> new GrapevineRpc(members, builder -> builder));
+        factories.put("JGroups-TCP", () -> new JGroupsRpc(members, "tcp.xml", null));
+        factories.put("JGroups-UDP", () -> new JGroupsRpc(members, "udp.xml", null));
         factories.put("Hazelcast", () -> new HazelcastRpc(members));
-        if (!libraries.isEmpty()) factories.keySet().retainAll(libraries);
+        if (!libraries.isEmpty()) {
+            SSLContext tls = BenchTls.context(Files.createTempDirectory("rpc-bench"));
+            factories.put(
+                    "shared-key", () -> new GrapevineRpc(members, builder -> builder.encryptionKey(new byte[32])));
+            factories.put("TLS", () -> new GrapevineRpc(members, builder -> builder.tls(TlsOptions.of(tls))));
+            factories.put(
+                    "TLS-TCP",
+                    () -> new GrapevineRpc(
+                            members, builder -> builder.tls(TlsOptions.of(tls)).transport(TransportMode.TCP)));
+            factories.put("JGroups-TLS", () -> new JGroupsRpc(members, "tcp.xml", tls)); // on the ports of JGroups-TCP
+            factories.keySet().retainAll(libraries);
+        }
         Map<String, RpcCluster> callers = new LinkedHashMap<>();
         Map<String, List<Result>> results = new LinkedHashMap<>();
         for (Map.Entry<String, Callable<RpcCluster>> factory : factories.entrySet()) {
