@@ -18,6 +18,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-web-server</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
