@@ -3,6 +3,7 @@ package dev.grapevine.agent.http;
 import io.javalin.http.Context;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.ee10.servlet.ServletContextResponse;
 
 /**
@@ -43,6 +44,11 @@ public record Response(int status, String contentType, byte[] body, Map<String, 
         headers.forEach(context::header);
         context.header("X-Content-Type-Options", "nosniff");
         if (contentType.startsWith("text/html")) context.header("Content-Security-Policy", CONTENT_SECURITY_POLICY);
+        // Jetty closes a connection whose request has not fully arrived. It would find out too late to say so.
+        var request =
+                ServletContextRequest.getServletContextRequest(context.req()).getWrapped();
+        boolean hasBody = request.getLength() > 0 || context.header("Transfer-Encoding") != null;
+        if (hasBody && !request.consumeAvailable()) context.header("Connection", "close");
         context.res().setContentLength(body.length);
         context.result(body);
     }

@@ -112,4 +112,16 @@ class ClientConnectionsIT {
             assertThat(excess.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 429");
         }
     }
+
+    /** Otherwise the client would send its next request on a connection that the server is closing. */
+    @Test
+    void aResponseThatOvertakesItsRequestsBodyAnnouncesTheClose() throws Exception {
+        try (ApiServer server = start(1, ApiServer.Timeouts.DEFAULT);
+                Socket socket = connect(server)) {
+            socket.getOutputStream()
+                    .write("PUT /wait/0 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n"
+                            .getBytes(StandardCharsets.US_ASCII));
+            assertThat(head(socket)).startsWith("HTTP/1.1 405").contains("Connection: close");
+        }
+    }
 }
