@@ -837,7 +837,7 @@ class AgentIT {
         Agent b = start("b", Map.of());
         for (boolean skip : new boolean[] {true, false})
             put(b, "/v1/agent/service/register", """
-                {"Name": "skip-%1$s", "Check": {"HTTP": "%2$s/v1/agent/self", "Interval": "1s", "TLSSkipVerify": %1$s}}""".formatted(skip, a.httpAddress()));
+                {"Name": "skip-%1$s", "Check": {"HTTP": "%2$s/v1/status/leader", "Interval": "1s", "TLSSkipVerify": %1$s}}""".formatted(skip, a.httpAddress()));
         awaitBody(b, "/v1/health/service/skip-true?passing", "skip-true");
         awaitBody(b, "/v1/health/service/skip-false", "certification path");
 

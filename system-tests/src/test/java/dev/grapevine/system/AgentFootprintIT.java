@@ -76,7 +76,7 @@ class AgentFootprintIT {
     private static void generateLoad(AgentProcess agent) throws Exception {
         agent.register("""
                 {"Name": "web", "Port": 80,
-                 "Checks": [{"TTL": "1h", "Status": "passing"}, {"HTTP": "%s/v1/state", "Interval": "1s"}]}""".formatted(agent.httpAddress));
+                 "Checks": [{"TTL": "1h", "Status": "passing"}, {"HTTP": "%s/v1/status/leader", "Interval": "1s"}]}""".formatted(agent.httpAddress));
         for (String path : List.of("/", "/ui/page.js", "/ui/uplot.js", "/v1/agent/self", "/v1/views")) agent.get(path);
         try (Socket events = new Socket("127.0.0.1", agent.httpAddress.getPort())) {
             events.getOutputStream()

@@ -92,7 +92,7 @@ class SmokeIT {
         launcher.environment().put("GRAPEVINE_OPTS", "-Djdk.net.hosts.file=" + hosts);
         try (AgentProcess agent = new AgentProcess(launcher, "a")) {
             agent.register("""
-                    {"Name": "web", "Check": {"HTTP": "http://shop_web_1:%d/v1/state", "Interval": "1s"}}""".formatted(agent.httpAddress.getPort()));
+                    {"Name": "web", "Check": {"HTTP": "http://shop_web_1:%d/v1/status/leader", "Interval": "1s"}}""".formatted(agent.httpAddress.getPort()));
             agent.awaitBody("/v1/agent/checks", "HTTP 403 unknown host 'shop_web_1'");
         }
     }
