@@ -22,6 +22,8 @@ final class LeaseHolderMain {
                 .encryptionKey(new byte[32])
                 .start()
                 .ring("leader", RingOptions.exclusive(3));
+        for (int key = 0; ring.fencingToken("key-" + key).isEmpty(); key++) LockSupport.parkNanos(1_000_000);
+        System.out.println("has a lease");
         long token = 0;
         long from = 0;
         long to = 0;

@@ -40,6 +40,8 @@ class LeasePartitionIT {
         try (TestNetwork network = new TestNetwork()) {
             try {
                 for (int host : HOSTS) members.add(start(network, host));
+                // Two members elect an owner too, but could not do without it.
+                for (ChildProcess member : members) member.awaitOutput("^has a lease$");
                 int leader = awaitOwnerAmong(HOSTS).host;
                 for (int i = 1; i <= partitions; i++) {
                     List<Integer> others =
