@@ -350,4 +350,20 @@ class LeaseTest {
         cluster.runFor(ofSeconds(2));
         return host(cluster, node).traffic().datagramsReceived() - before;
     }
+
+    /** Two of three elect an owner too. But they are its only voters until the third has a lease. */
+    @GrapevineTest(nodes = 2, seeds = 5)
+    void anOwnerCanBeReplacedAsSoonAsAThirdMemberHasALease(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
+        monitor.runFor(ofMillis(cluster.random().nextInt(7_000)));
+        cluster.add();
+        cluster.eventually(
+                "each has a lease",
+                ofSeconds(20),
+                () -> IntStream.range(0, 3)
+                        .allMatch(node -> OwnershipMonitor.KEYS.stream().anyMatch(monitor.ring(node)::owns)));
+        int cutOff = cluster.random().nextInt(3);
+        cluster.partition(cutOff);
+        monitor.awaitOwnersOutside(List.of(cutOff), FAILOVER);
+    }
 }
