@@ -115,8 +115,7 @@ final class JoinHandler {
         }
         boolean isRetry = !needsNewGeneration && row >= 0 && existing.generation() == joiner.generation();
         // With TLS every join comes on a stream, and a table for each would cost the seed O(N²) in a mass join.
-        boolean isFallback = from.isStream()
-                && !(context.handshakes.usesTls() && context.table.live() > MemberAnnouncer.SMALL_CLUSTER);
+        boolean isFallback = from.isStream() && !context.handshakes.usesTls();
         if (needsNewGeneration)
             admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
         else if (batches.getOrDefault(Kind.JOINED, Map.of()).containsKey(joiner.name()))
@@ -125,7 +124,7 @@ final class JoinHandler {
             // The table may still be in flight.
             long sentNanos =
                     isRetry && existing.isLive() ? context.table.provenance(row).atNanos() : Long.MIN_VALUE / 2;
-            if (from.isStream() || context.nowNanos - sentNanos >= context.settings.seedRetryNanos() / 2)
+            if (isFallback || context.nowNanos - sentNanos >= context.settings.seedRetryNanos() / 2)
                 admitNow(joiner, from);
         } else {
             boolean isSmallCluster = context.table.live() <= MemberAnnouncer.SMALL_CLUSTER;

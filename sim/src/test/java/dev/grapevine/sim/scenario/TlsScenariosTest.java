@@ -15,6 +15,14 @@ class TlsScenariosTest {
         withManySeeds("address-reuse", 1);
     }
 
+    /** As many as the seed takes handshakes from at once. More have to retry, which costs it bytes too. */
+    @Test
+    void aMassJoinDoesNotCostTheSeedOneTableForEachJoiner() {
+        Map<String, String> tls = Map.of("tls", "true", "nodes", "250", "duration", "5s");
+        assertThat(new ScenarioRun(Scenario.read("join-storm", 1, tls)).run().violations())
+                .isEmpty();
+    }
+
     @Tag("nightly")
     @ParameterizedTest
     @CsvSource({"networks, 20", "years, 20", "leases, 5", "two-clusters, 1"})
