@@ -12,7 +12,8 @@ import javax.net.ssl.SSLContext;
 public interface TlsProvider {
     /**
      * Returns the current context: the same instance until something has changed. If this throws, a starting node fails,
-     * and a running one keeps its context and reports the message in its {@linkplain Grapevine#health health}.
+     * and a running one keeps its context and reports the message in its {@linkplain Grapevine#health health}. So it does if a
+     * call takes more than five seconds.
      */
     SSLContext context();
 

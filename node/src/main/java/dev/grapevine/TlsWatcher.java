@@ -18,6 +18,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -36,9 +38,17 @@ final class TlsWatcher implements StreamTls {
     private static final int WARNING_FRACTION =
             5; // of the lifetime; cert-manager renews with a third left, SPIRE with half
 
+    private static final Executor READERS = Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("grapevine-tls-reload").factory());
+
+    private record Provided(SSLContext context, Set<X509Certificate> authorities) {}
+
     private final String name;
     private final TlsOptions options;
     private final boolean dials;
+    private final BoundedRead<List<String>> denyFile =
+            new BoundedRead<>("its file system", READERS, this::readDenyFile);
+    private final BoundedRead<Provided> provider;
     private Admission admission; // these three are used by one thread at a time
     private Set<X509Certificate> authorities;
     private List<String> lastRead;
@@ -51,6 +61,10 @@ final class TlsWatcher implements StreamTls {
         this.name = name;
         this.options = options;
         this.dials = dials;
+        provider = new BoundedRead<>(
+                "the TlsProvider",
+                READERS,
+                () -> new Provided(options.provider.context(), options.provider.authorities()));
         lastRead = readDenyFile();
         admission = options.admission.denying(lastRead);
         credentials = TlsCredentials.check(options.provider.context());
@@ -116,13 +130,13 @@ final class TlsWatcher implements StreamTls {
         List<String> errors = new ArrayList<>();
         try {
             // A line counts for one more poll, since a file that is being rewritten may be empty for a moment.
-            List<String> lines = readDenyFile();
+            List<String> lines = denyFile.get();
             Admission read = options.admission.denying(
                     Stream.concat(lastRead.stream(), lines.stream()).distinct().toList());
             lastRead = lines;
             if (!read.equals(admission)) machine.accept(new TlsCommand.SetAdmission(read));
             admission = read;
-        } catch (IllegalArgumentException e) {
+        } catch (RuntimeException e) {
             errors.add("keeping the previous denylist: " + e.getMessage());
         }
         try {
@@ -149,7 +163,8 @@ final class TlsWatcher implements StreamTls {
     }
 
     private void reloadContext(Consumer<TlsCommand> machine) {
-        SSLContext context = options.provider.context();
+        Provided provided = provider.get();
+        SSLContext context = provided.context();
         boolean isSame = context.equals(credentials.context());
         // A context may renew its certificate by itself, and one that is not valid yet will be.
         if (isSame && faultOf(credentials) == null && !isExpiring()) return;
@@ -161,7 +176,7 @@ final class TlsWatcher implements StreamTls {
         String fault = faultOf(next);
         if (fault != null && faultOf(credentials) == null)
             throw new IllegalArgumentException("with the new ones, this node " + fault);
-        Set<X509Certificate> trusted = options.provider.authorities();
+        Set<X509Certificate> trusted = provided.authorities();
         credentials = next;
         identity = next.identity();
         machine.accept(new TlsCommand.Reauthenticate(authorities.isEmpty() || !trusted.containsAll(authorities)));

@@ -7,6 +7,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -28,6 +29,7 @@ public record TlsCredentials(
         List<X509Certificate> chain,
         @Nullable String fault) implements StreamTls {
     private static final Set<Integer> NAME_TYPES = Set.of(1, 2, 6, 7); // email, DNS, URI, IP: RFC 5280, section 4.2.1.6
+    private static final Set<String> CLIENT_USAGES = Set.of("1.3.6.1.5.5.7.3.2", "2.5.29.37.0"); // clientAuth, any
     private static final int MAX_ROUND_TRIPS = 3; // with a HelloRetryRequest
 
     /** @throws IllegalArgumentException if the context has no certificate for TLS 1.3 */
@@ -75,6 +77,17 @@ public record TlsCredentials(
         if (fault != null) return peer + " refused this node, which " + fault;
         return peer + " refused this node's certificate: check that it trusts the CA "
                 + chain.getLast().getIssuerX500Principal() + ", and that its clock is right";
+    }
+
+    /** A member is a client too. The JDK checks only the side that it is on, which would admit any web server of the CA. */
+    static void checkClientUsage(Certificate server) throws SSLException {
+        try {
+            List<String> usages = ((X509Certificate) server).getExtendedKeyUsage();
+            if (usages != null && Collections.disjoint(usages, CLIENT_USAGES))
+                throw new SSLException("its extended key usage lacks clientAuth");
+        } catch (CertificateParsingException e) {
+            throw new SSLException(e);
+        }
     }
 
     public PeerIdentity identity() {

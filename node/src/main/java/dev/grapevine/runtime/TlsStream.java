@@ -126,6 +126,8 @@ final class TlsStream {
     }
 
     private void onSecured(SSLEngine secured, ByteBuffer rest) throws SSLException {
+        if (isDialed() && !settings.isTransparent())
+            TlsCredentials.checkClientUsage(secured.getSession().getPeerCertificates()[0]);
         engine = secured;
         flush();
         if (!settings.isTransparent())

@@ -6,6 +6,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.TlsOptions;
+import dev.grapevine.TlsProvider;
 import dev.grapevine.agent.Agent;
 import dev.grapevine.agent.Settings;
 import dev.grapevine.cli.Main;
@@ -24,6 +25,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import jdk.jfr.consumer.RecordingStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -224,5 +232,89 @@ class MutualTlsIT {
         Grapevine a = start(
                 Grapevine.builder("a").tls(tls("a", directory.resolve("ca.pem")).deny("FD00:0::5")));
         assertThat(a.health().reasons().toString()).contains("denylist");
+    }
+
+    @Test
+    void aServerWithoutTheClientUsageIsNoMember() throws IOException {
+        ca.issue("a", Instant.now().plusSeconds(86_400), "serverAuth");
+        Grapevine a = start(Grapevine.builder("a").tls(tls("a")));
+        Grapevine b = start(Grapevine.builder("b").tls(tls("b")));
+        awaitReason(b, a.address().toString(), "clientAuth");
+        assertThat(a.health().reasons().toString()).contains("clientAuth");
+        assertThat(b.members()).hasSize(1);
+    }
+
+    @Test
+    void aProviderThatFailsOrHangsIsReportedAndStopsNoEviction() throws IOException {
+        TlsProvider files =
+                new PemTlsProvider(ca.certificate(), directory.resolve("a.pem"), directory.resolve("a.key"));
+        AtomicReference<Runnable> fault = new AtomicReference<>(() -> {});
+        Path denied = Files.createFile(directory.resolve("denied"));
+        Grapevine a = start(Grapevine.builder("a")
+                .tls(TlsOptions.of(() -> {
+                            fault.get().run();
+                            return files.context();
+                        })
+                        .denyFile(denied)));
+        Consumer<String> awaitReport = text -> Conditions.within(TIMEOUT)
+                .untilAsserted(() -> assertThat(a.health().reasons().toString()).contains(text));
+
+        fault.set(() -> {
+            throw new NoClassDefFoundError("Vault");
+        });
+        awaitReport.accept("NoClassDefFoundError: Vault");
+
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        fault.set(released::join);
+        awaitReport.accept("has not responded");
+        Files.writeString(denied, "spiffe://test/a");
+        awaitReport.accept("denylist");
+
+        released.complete(null);
+        Conditions.within(TIMEOUT).until(() -> !a.health().has(NodeHealth.Kind.TLS_RELOAD_FAILED));
+    }
+
+    @Test
+    void consecutiveStagesFromPlaintextReachEachOther() throws IOException {
+        ca.issue("c");
+        List<Supplier<Grapevine.Builder>> stages = List.of(
+                () -> Grapevine.builder("plain"),
+                () -> Grapevine.builder("a").allowPlaintext().tls(tls("a")).encryptionMode(EncryptionMode.ACCEPT),
+                () -> Grapevine.builder("b").allowPlaintext().tls(tls("b")).encryptionMode(EncryptionMode.PREFER),
+                () -> Grapevine.builder("c").tls(tls("c")));
+        for (Supplier<Grapevine.Builder> stage : stages) {
+            start(stage.get())
+                    .rpc()
+                    .method("echo", Codec.STRING, Codec.STRING)
+                    .onRequest(request -> request.respond(request.value()));
+            for (Grapevine from : nodes) {
+                from.awaitMembers(nodes.size());
+                for (Grapevine to : nodes)
+                    assertThat(from.rpc()
+                                    .method("echo", Codec.STRING, Codec.STRING)
+                                    .request(to.name(), "hello", TIMEOUT)
+                                    .join()
+                                    .value())
+                            .isEqualTo("hello");
+            }
+            if (nodes.size() == 2) nodes.removeFirst().close();
+            Conditions.within(TIMEOUT).until(() -> nodes.getFirst().liveMembers() == 1);
+        }
+    }
+
+    @Test
+    void noHandshakeRunsOnTheEventLoop() {
+        Set<String> threads = ConcurrentHashMap.newKeySet();
+        try (RecordingStream events = new RecordingStream()) {
+            events.enable("jdk.TLSHandshake");
+            events.onEvent(event -> threads.add(event.getThread().getJavaName()));
+            events.startAsync();
+            start(Grapevine.builder("a").tls(tls("a")));
+            start(Grapevine.builder("b").tls(tls("b"))).awaitMembers(2);
+            events.stop();
+        }
+        assertThat(threads)
+                .anyMatch(name -> name.startsWith("grapevine-tls-"))
+                .noneMatch(name -> name.contains("loop"));
     }
 }
