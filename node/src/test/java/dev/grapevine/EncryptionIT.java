@@ -100,4 +100,22 @@ class EncryptionIT {
             assertThatThrownBy(() -> local("short").encryptionKey(new byte[16])).hasMessageContaining("32 bytes");
         }
     }
+
+    @Test
+    void aRotationWithAKeyFromOutsideEvictsTheHoldersOfTheOldOne() throws Exception {
+        try (Grapevine a = local("a").encryptionKey(key(1)).start();
+                Grapevine b = local("b").encryptionKey(key(1)).seeds(seed(a)).start();
+                Grapevine outsider =
+                        local("outsider").encryptionKey(key(1)).seeds(seed(a)).start()) {
+            for (Grapevine node : List.of(a, b, outsider)) node.awaitMembers(3, TIMEOUT);
+            for (Grapevine node : List.of(a, b)) node.keyring().install(key(2)).get();
+            for (Grapevine node : List.of(a, b)) node.keyring().use(key(2)).get();
+            for (Grapevine node : List.of(a, b)) node.keyring().remove(key(1)).get();
+            eventually("the outsider is evicted", () -> a.liveMembers() == 2);
+            assertThat(a.members())
+                    .filteredOn(Member::isLive)
+                    .extracting(Member::name)
+                    .containsOnly("a", "b");
+        }
+    }
 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Fails if a generated reference page is stale. {@code scripts/docs} runs it to rewrite the pages. */
 class GeneratedPagesIT {
@@ -15,8 +16,8 @@ class GeneratedPagesIT {
     }
 
     @Test
-    void metrics() throws IOException {
-        check("metrics.md", MetricsPage.render());
+    void metrics(@TempDir Path scratch) throws Exception {
+        check("metrics.md", MetricsPage.render(scratch));
     }
 
     @Test

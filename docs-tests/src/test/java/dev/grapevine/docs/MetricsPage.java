@@ -6,21 +6,36 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.TlsOptions;
 import dev.grapevine.micrometer.GrapevineMetrics;
+import dev.grapevine.tls.PemTlsProvider;
+import dev.grapevine.tls.internal.CertificateAuthority;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** Lists the meters that a node registers. */
 final class MetricsPage {
     private MetricsPage() {}
 
-    static Markdown render() {
+    static Markdown render(Path scratch) throws IOException, GeneralSecurityException {
+        CertificateAuthority ca = new CertificateAuthority(scratch);
+        Instant notAfter = Instant.now().plus(Duration.ofDays(1));
+        ca.create(notAfter.plus(Duration.ofDays(1)));
+        ca.issue("a", List.of(), notAfter);
+        TlsOptions tls = TlsOptions.of(
+                new PemTlsProvider(ca.certificate(CertificateAuthority.CA), ca.certificate("a"), ca.privateKey("a")));
         Markdown page =
                 new Markdown().block("# Metrics").block("""
                 `new GrapevineMetrics(node).bindTo(registry)`, from `grapevine-micrometer`, registers these meters, and so does the
@@ -29,8 +44,12 @@ final class MetricsPage {
                 """).table("meter", "in Prometheus", "type", "meaning", "tag");
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         // A simulated node lacks the counters of the sockets.
-        try (Grapevine node = Grapevine.start("a")) {
+        try (Grapevine node = Grapevine.builder("a").tls(tls).start()) {
             new GrapevineMetrics(node).bindTo(registry);
+            assertThat(registry.get("grapevine.certificate.remaining")
+                            .timeGauge()
+                            .value(TimeUnit.HOURS))
+                    .isBetween(23.0, 24.0);
             String scrape = registry.scrape();
             registry.getMeters().stream()
                     .map(Meter::getId)

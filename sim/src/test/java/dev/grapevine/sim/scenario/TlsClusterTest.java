@@ -253,4 +253,15 @@ class TlsClusterTest {
                 .size()
                 .isEqualTo(300);
     }
+
+    @Test
+    void pairwiseKeysAreReplacedAfterSixHours() {
+        cluster(2);
+        handshakes = 0;
+        run(6 * 3_600 - 60);
+        assertThat(handshakes).isZero();
+        run(60);
+        assertThat(handshakes).isPositive();
+        assertNobodyWasSuspected();
+    }
 }
