@@ -307,7 +307,8 @@ class MutualTlsIT {
         Set<String> threads = ConcurrentHashMap.newKeySet();
         try (RecordingStream events = new RecordingStream()) {
             events.enable("jdk.TLSHandshake");
-            events.onEvent(event -> threads.add(event.getThread().getJavaName()));
+            events.onEvent(
+                    "jdk.TLSHandshake", event -> threads.add(event.getThread().getJavaName()));
             events.startAsync();
             start(Grapevine.builder("a").tls(tls("a")));
             start(Grapevine.builder("b").tls(tls("b"))).awaitMembers(2);
