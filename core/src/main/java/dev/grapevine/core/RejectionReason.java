@@ -17,6 +17,8 @@ public enum RejectionReason {
     STORAGE(true),
     /** A limit that waiting does not lift, such as the size of the replicated state or the number of rings. */
     LIMIT_EXCEEDED(false),
+    /** A value, message or request is larger than its documented limit. */
+    TOO_LARGE(false),
     /** The operation contradicts what exists: a name is taken, a ring has other options, a request was responded to. */
     CONFLICT(false),
     /** It is too late: a deadline has passed, or a message is no longer retained. */
