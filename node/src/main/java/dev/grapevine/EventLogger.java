@@ -13,6 +13,7 @@ import dev.grapevine.membership.MembershipEvent.Rejoined;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationEnded;
 import dev.grapevine.membership.MembershipEvent.SelfPreservationStarted;
 import dev.grapevine.runtime.RuntimeEvent;
+import dev.grapevine.runtime.WorkerPool;
 import dev.grapevine.stack.NodeEvent.LagChanged;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
@@ -277,7 +278,7 @@ final class EventLogger {
 
     private void add(Level level, String text) {
         lines.add(new Line(level, text));
-        if (!writing.getAndSet(true)) Thread.startVirtualThread(this::drain);
+        if (!writing.getAndSet(true)) WorkerPool.SHARED.execute(this::drain);
     }
 
     private void drain() {

@@ -968,7 +968,7 @@ public final class Grapevine implements AutoCloseable {
         }
 
         /**
-         * Sets the executor for listeners; the default is a virtual thread. The event loop never calls it directly, so it
+         * Sets the executor for listeners; the default is a worker thread. The event loop never calls it directly, so it
          * may block or run tasks on the calling thread. A listener that blocks holds one of its threads.
          */
         public Builder executor(Executor executor) {

@@ -113,7 +113,7 @@ final class SeedDiscovery implements SeedPoller.Host {
         return needsPorts;
     }
 
-    // A platform thread: JDBC drivers and DNS lookups pin a virtual thread's carrier, which listeners need.
+    // A thread of its own, so that a provider that hangs can be interrupted.
     @Override
     public @Nullable Thread spawn(Runnable task) {
         if (!isSimulated)

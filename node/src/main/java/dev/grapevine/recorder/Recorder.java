@@ -5,6 +5,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryEncoder;
+import dev.grapevine.runtime.WorkerPool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records every input of one machine, and a hash of its effects, in rotating segment files of bounded total size. The
- * event loop copies records into blocks and never waits for the disk; a virtual thread writes the blocks. If the disk
+ * event loop copies records into blocks and never waits for the disk; a worker thread writes the blocks. If the disk
  * is too slow, blocks are dropped and counted, leaving a gap. A crash loses at most the last {@value #MAX_BUFFER_MILLIS} ms
  * of inputs.
  *
@@ -80,13 +81,7 @@ public final class Recorder implements AutoCloseable {
      */
     public static Recorder open(
             RecorderSettings settings, String machine, String name, long seed, Record machineSettings) {
-        return open(
-                settings,
-                machine,
-                name,
-                seed,
-                machineSettings,
-                drain -> Thread.ofVirtual().name("recorder-" + name).start(drain));
+        return open(settings, machine, name, seed, machineSettings, WorkerPool.SHARED::execute);
     }
 
     /** @param writer runs tasks one at a time, on another thread than the machine's */

@@ -58,7 +58,10 @@ public interface Driver extends AutoCloseable {
      */
     CompletableFuture<Object> command(Command command);
 
-    /** Like {@link #command(Command)}, and converts the result. */
+    /**
+     * Like {@link #command(Command)}, and converts the result, off the event loop. A caller that blocks gets it sooner than
+     * with a dependent stage; see {@link #completeLater}.
+     */
     default <T> CompletableFuture<T> command(Command command, Function<Object, T> conversion) {
         return command(command).thenApply(conversion);
     }
@@ -123,6 +126,16 @@ public interface Driver extends AutoCloseable {
     /** Returns a new incomplete future on this driver's clock. */
     <T> CompletableFuture<T> promise();
 
+    /**
+     * Completes a {@link #promise} from a thread that must not run its dependent stages, such as the event loop. Never blocks.
+     *
+     * @param completion must complete the promise. It runs on the thread that is blocked on the promise if nothing else depends
+     *     on it, and otherwise on the {@link #executor}
+     */
+    default void completeLater(CompletableFuture<?> promise, Runnable completion) {
+        executor().execute(completion);
+    }
+
     /** Returns a {@link #promise} that has failed. */
     default <T> CompletableFuture<T> failed(Throwable error) {
         CompletableFuture<T> future = promise();
@@ -130,7 +143,7 @@ public interface Driver extends AutoCloseable {
         return future;
     }
 
-    /** Returns the executor for application code and blocking work. Each task gets its own thread. */
+    /** Returns the executor for application code and blocking work. No task waits for the end of another. */
     Executor executor();
 
     /** Returns a future that completes once the machine has stopped and its ports are released. */

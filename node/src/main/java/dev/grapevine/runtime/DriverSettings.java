@@ -112,7 +112,7 @@ public final class DriverSettings {
         return this;
     }
 
-    /** Sets the executor for the listener; null for virtual threads. */
+    /** Sets the executor for the listener; null for worker threads. */
     public DriverSettings listeners(@Nullable Executor listeners) {
         this.listeners = listeners;
         return this;

@@ -21,8 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -59,7 +57,7 @@ public final class EventLoop implements AutoCloseable {
     private final ConcurrentHashMap<Class<?>, Object> shared = new ConcurrentHashMap<>();
     private final AtomicBoolean asleep = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
-    private final ExecutorService virtualThreads = Executors.newVirtualThreadPerTaskExecutor();
+
     private final DnsResolver resolver;
     private volatile boolean open = true;
     private boolean socketsHaveMore;
@@ -129,7 +127,7 @@ public final class EventLoop implements AutoCloseable {
             Consumer<? super Event> listener,
             MachineObserver observer) {
         CounterArray counters = new CounterArray();
-        Executor executor = settings.listeners == null ? virtualThreads : settings.listeners;
+        Executor executor = settings.listeners == null ? WorkerPool.SHARED : settings.listeners;
         EventDispatcher mailbox = new EventDispatcher(this, settings, listener, executor, counters);
         ChangeNotifier signal = new ChangeNotifier();
         MachineRunner runner = new MachineRunner(this, machine, sockets, settings, counters, mailbox, observer, signal);
@@ -201,9 +199,9 @@ public final class EventLoop implements AutoCloseable {
         deferred.add(task);
     }
 
-    /** Runs a task on a virtual thread. Used to complete futures, whose dependent stages are application code. */
+    /** Runs a task that may block or call application code on a worker, even after {@link #close}. */
     void offload(Runnable task) {
-        Thread.startVirtualThread(task); // not the executor: a call after close() must fail its future too
+        WorkerPool.SHARED.execute(task);
     }
 
     void resolve(MachineRunner runner, String driver, int port) {
@@ -381,6 +379,5 @@ public final class EventLoop implements AutoCloseable {
             driver.onClosed(); // synchronously, so that all drivers are closed when close() returns
 
         resolver.close();
-        virtualThreads.shutdown();
     }
 }

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -123,15 +124,37 @@ public final class SocketDriver implements Driver {
 
     @Override
     public CompletableFuture<Object> command(Command command) {
-        CompletableFuture<Object> result = new CompletableFuture<>();
+        CompletableFuture<Object> result = promise();
         if (!submit(() -> runner.command(command, outcome -> complete(result, outcome))))
             result.completeExceptionally(rejection());
         return result;
     }
 
-    // Off the event loop, because the future's dependent stages are application code.
+    @Override
+    public <T> CompletableFuture<T> command(Command command, Function<Object, T> conversion) {
+        CompletableFuture<T> result = promise();
+        Consumer<Object> onDone = outcome -> completeLater(result, () -> convert(outcome, conversion, result));
+        if (!submit(() -> runner.command(command, onDone))) convert(rejection(), conversion, result);
+        return result;
+    }
+
+    // Errors are wrapped as by a dependent stage.
+    private static <T> void convert(Object outcome, Function<Object, T> conversion, CompletableFuture<T> result) {
+        try {
+            if (outcome instanceof Throwable error) result.completeExceptionally(new CompletionException(error));
+            else result.complete(conversion.apply(outcome));
+        } catch (Throwable e) {
+            result.completeExceptionally(new CompletionException(e));
+        }
+    }
+
+    @Override
+    public void completeLater(CompletableFuture<?> promise, Runnable completion) {
+        if (!(promise instanceof HandoffFuture<?> future && future.tryHandOff(completion))) loop.offload(completion);
+    }
+
     private void complete(CompletableFuture<Object> future, Object outcome) {
-        loop.offload(() -> {
+        completeLater(future, () -> {
             if (outcome instanceof Throwable error) future.completeExceptionally(error);
             else future.complete(outcome);
         });
@@ -144,7 +167,7 @@ public final class SocketDriver implements Driver {
 
     @Override
     public CompletableFuture<Object> commandLazily(Supplier<Command> command) {
-        CompletableFuture<Object> result = new CompletableFuture<>();
+        CompletableFuture<Object> result = promise();
         submit(command, outcome -> complete(result, outcome));
         return result;
     }
@@ -209,12 +232,12 @@ public final class SocketDriver implements Driver {
 
     @Override
     public <T> CompletableFuture<T> promise() {
-        return new CompletableFuture<>();
+        return new HandoffFuture<>();
     }
 
     @Override
     public Executor executor() {
-        return task -> Thread.ofVirtual().name(name() + "-work").start(() -> run("a handler", task));
+        return task -> loop.offload(() -> run("a handler", task));
     }
 
     private void run(String description, Runnable task) {

@@ -1,5 +1,6 @@
 package dev.grapevine.store;
 
+import dev.grapevine.runtime.WorkerPool;
 import dev.grapevine.state.StorageRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -312,7 +313,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private static void complete(List<CompletableFuture<Void>> pendingFlushes, @Nullable IOException error) {
         // On other threads, since dependent stages may block.
         for (CompletableFuture<Void> flush : pendingFlushes)
-            Thread.startVirtualThread(() -> {
+            WorkerPool.SHARED.execute(() -> {
                 if (error == null) flush.complete(null);
                 else flush.completeExceptionally(error);
             });

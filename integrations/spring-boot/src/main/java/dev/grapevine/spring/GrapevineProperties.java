@@ -48,7 +48,7 @@ import org.springframework.util.unit.DataSize;
  * @param gossipMode how rumors are exchanged; defaults to push-pull
  * @param fanout number of peers in each rumor round, 1 to 32; defaults to 1
  * @param gossipInterval interval between rumor rounds; defaults to that of the profile
- * @param executor name of the Executor bean that runs listeners; defaults to virtual threads
+ * @param executor name of the Executor bean that runs listeners; defaults to worker threads
  * @param heapBytes heap size that queues and buffers are sized for; defaults to the maximum heap
  * @param topicBufferBytes memory for topic messages that are retained for retransmission, at least 2MB
  * @param stateBytesPerSecond bandwidth limit of state replication, at least 1KB; none by default

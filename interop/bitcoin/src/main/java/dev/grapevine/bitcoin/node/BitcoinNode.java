@@ -36,7 +36,7 @@ import java.util.function.UnaryOperator;
  * }
  * }</pre>
  *
- * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
+ * <p>Thread-safe. Listeners are called in order, one event at a time, on a worker thread; they may block and may call
  * the node. A rejected command fails its future with {@link dev.grapevine.RejectedException}.
  */
 public final class BitcoinNode implements AutoCloseable {

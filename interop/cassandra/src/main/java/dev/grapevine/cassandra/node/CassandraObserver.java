@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The nodes must be able to connect to this host, since Cassandra responds on separate connections. Thread-safe. The
- * listener receives one event at a time, on a virtual thread.
+ * listener receives one event at a time, on a worker thread.
  */
 public final class CassandraObserver implements AutoCloseable {
     private static final int FIRST_PORT = 7610;

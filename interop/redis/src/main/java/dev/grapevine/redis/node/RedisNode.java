@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * <p>It has no client port, and the servers list it as a replica of no master, so clients and {@code redis-cli} skip it.
  * The protocol has no graceful leave: see {@link #close}.
  *
- * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
+ * <p>Thread-safe. Listeners are called in order, one event at a time, on a worker thread; they may block and may call
  * the node.
  */
 public final class RedisNode implements AutoCloseable {

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
+ * <p>Thread-safe. Listeners are called in order, one event at a time, on a worker thread; they may block and may call
  * the node. An event, query, response or tags beyond {@linkplain SerfMachine#checkSize Serf's size limits} throw {@link
  * IllegalArgumentException}. A rejected command fails its future with {@link RejectedException}, also after {@link
  * #close}. Call {@link #leave} before {@link #close}

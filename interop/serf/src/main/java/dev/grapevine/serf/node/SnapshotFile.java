@@ -1,5 +1,6 @@
 package dev.grapevine.serf.node;
 
+import dev.grapevine.runtime.WorkerPool;
 import dev.grapevine.serf.Snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -99,7 +100,7 @@ public final class SnapshotFile implements AutoCloseable {
     private void scheduleFlush(long millis) {
         if (flushScheduled) return;
         flushScheduled = true;
-        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, WorkerPool.SHARED)
                 .execute(this::scheduledFlush);
     }
 
