@@ -331,7 +331,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Benchmarks against other cluster libraries: bench/flow and bench/peers/run. -->
+      <!-- Benchmarks against other cluster libraries: bench/app, bench/sweep, bench/flow and bench/peers/run. -->
       <id>peers</id>
       <modules><module>bench/peers</module></modules>
     </profile>

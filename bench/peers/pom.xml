@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-bench-peers</artifactId>
   <name>Grapevine beside other libraries</name>
-  <description>The same scenarios for several cluster libraries, run with bench/flow and bench/peers/run. Part of the build only with -Ppeers. Not published.</description>
+  <description>The same scenarios for several cluster libraries, run with bench/app, bench/sweep, bench/flow and bench/peers/run. Part of the build only with -Ppeers. Not published.</description>
   <properties>
     <!-- The only place that names the versions of other libraries. -->
     <jgroups.version>5.5.7.Final</jgroups.version>

@@ -1,5 +1,6 @@
 package dev.grapevine.bench.flow;
 
+import dev.grapevine.bench.harness.Setup;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -134,7 +135,7 @@ public final class FlowBench implements Callable<Integer> {
         Files.createDirectories(directory());
         if (lossPercent > 0) startLoss();
         boolean hasFailed = false;
-        Setup setup = Setup.current(arguments);
+        Setup setup = Setup.current("bench/flow", arguments);
         Map<Kind, Results> results = new EnumMap<>(Kind.class);
         // Runs are the outer loop, so that an interrupted measurement has results of both benchmarks.
         for (int number = 1; number <= runs; number++) {

@@ -1,5 +1,6 @@
 package dev.grapevine.bench.flow;
 
+import dev.grapevine.bench.harness.Numbers;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -1,5 +1,6 @@
 package dev.grapevine.bench.flow;
 
+import dev.grapevine.bench.harness.Numbers;
 import java.awt.Color;
 import java.io.IOException;
 import java.nio.file.Files;

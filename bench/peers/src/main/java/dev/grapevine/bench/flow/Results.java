@@ -1,5 +1,7 @@
 package dev.grapevine.bench.flow;
 
+import dev.grapevine.bench.harness.Numbers;
+import dev.grapevine.bench.harness.Setup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,15 +65,10 @@ record Results(Setup setup, List<Run> runs) {
 
     /** Returns the median over the runs. */
     double median(Library library, Scenario scenario, Figure figure) {
-        return median(runsOf(library)
+        return Numbers.median(runsOf(library)
                 .mapToDouble(run -> run.figure(scenario, figure))
                 .filter(Double::isFinite)
-                .sorted()
                 .toArray());
-    }
-
-    static double median(double[] sorted) {
-        return sorted.length == 0 ? Double.NaN : (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
     }
 
     /** Returns, in ascending order, the ratio to the best of the peers in each run that has all their figures. */

@@ -1,5 +1,7 @@
 package dev.grapevine.bench.flow;
 
+import dev.grapevine.bench.harness.Numbers;
+
 /**
  * The parameters of a measurement.
  *

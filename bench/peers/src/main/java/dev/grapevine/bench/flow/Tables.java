@@ -1,5 +1,7 @@
 package dev.grapevine.bench.flow;
 
+import dev.grapevine.bench.harness.Numbers;
+import dev.grapevine.bench.harness.Setup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -96,7 +98,7 @@ final class Tables {
         List<String> cells = new ArrayList<>(List.of(label, Numbers.format(results.median(library, scenario, figure))));
         for (Library peer : peers) cells.add(Numbers.format(results.median(peer, scenario, figure)));
         double[] ratios = results.ratios(library, peers, scenario, figure);
-        cells.add("**" + Numbers.format(Results.median(ratios)) + "**");
+        cells.add("**" + Numbers.format(Numbers.median(ratios)) + "**");
         cells.add(
                 ratios.length < 2
                         ? ""

@@ -2,6 +2,7 @@ package dev.grapevine.bench.flow;
 
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.ThreadMXBean;
+import dev.grapevine.bench.harness.Setup;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

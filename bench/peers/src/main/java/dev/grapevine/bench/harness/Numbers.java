@@ -1,21 +1,28 @@
-package dev.grapevine.bench.flow;
+package dev.grapevine.bench.harness;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.Locale;
+import java.util.stream.DoubleStream;
 
-/** Formats numbers for people. */
-final class Numbers {
+/** Summarizes and formats numbers for people. */
+public final class Numbers {
     private Numbers() {}
 
-    static double round(double value, int significantDigits) {
+    /** Returns NaN if there are no values. */
+    public static double median(double[] values) {
+        double[] sorted = DoubleStream.of(values).sorted().toArray();
+        return sorted.length == 0 ? Double.NaN : (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+    }
+
+    public static double round(double value, int significantDigits) {
         return BigDecimal.valueOf(value)
                 .round(new MathContext(significantDigits))
                 .doubleValue();
     }
 
     /** Returns at most three significant digits, or a dash for NaN. */
-    static String format(double value) {
+    public static String format(double value) {
         if (!Double.isFinite(value)) return "–";
         if (value == 0) return "0";
         double rounded = round(value, 3);
@@ -25,7 +32,7 @@ final class Numbers {
                 rounded);
     }
 
-    static String size(long bytes) {
+    public static String size(long bytes) {
         return bytes % 1024 == 0 ? bytes / 1024 + " KiB" : bytes + " B";
     }
 }

@@ -1,4 +1,4 @@
-package dev.grapevine.bench.flow;
+package dev.grapevine.bench.harness;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,12 +16,13 @@ import java.util.regex.Pattern;
  *
  * @param versions of the other libraries, by artifact
  */
-record Setup(String command, String date, String commit, String machine, String java, Map<String, String> versions) {
+public record Setup(
+        String command, String date, String commit, String machine, String java, Map<String, String> versions) {
     private static final Pattern JAR =
             Pattern.compile("/(jgroups|hazelcast|infinispan|aeron)(?:-core|-driver)?-([0-9][^/:]*)\\.jar");
 
-    /** Describes this process. {@code bench/flow} sets the system properties. */
-    static Setup current(List<String> arguments) throws IOException {
+    /** Describes this process. {@code bench/peers/launch} sets the system properties. */
+    public static Setup current(String command, List<String> arguments) throws IOException {
         String processor = Files.readAllLines(Path.of("/proc/cpuinfo")).stream()
                 .filter(line -> line.startsWith("model name"))
                 .map(line -> line.substring(line.indexOf(':') + 1).trim())
@@ -31,9 +32,9 @@ record Setup(String command, String date, String commit, String machine, String 
         for (Matcher jar = JAR.matcher(System.getProperty("java.class.path")); jar.find(); )
             versions.put(jar.group(1), jar.group(2));
         return new Setup(
-                ("bench/flow " + String.join(" ", arguments)).trim(),
+                (command + " " + String.join(" ", arguments)).trim(),
                 LocalDate.now(ZoneOffset.UTC).toString(),
-                System.getProperty("flow.commit", "unknown"),
+                System.getProperty("bench.commit", "unknown"),
                 Runtime.getRuntime().availableProcessors() + " cores (" + processor + "), Linux, loopback"
                         + (hasOwnNetwork() ? " with an MTU of 1,500" : ""),
                 Runtime.version().toString(),
@@ -41,7 +42,7 @@ record Setup(String command, String date, String commit, String machine, String 
     }
 
     /** Returns whether the run has a network namespace of its own. */
-    static boolean hasOwnNetwork() {
-        return Boolean.getBoolean("flow.ownNetwork");
+    public static boolean hasOwnNetwork() {
+        return Boolean.getBoolean("bench.ownNetwork");
     }
 }
