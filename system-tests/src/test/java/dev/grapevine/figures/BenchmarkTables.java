@@ -2,6 +2,7 @@ package dev.grapevine.figures;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Function;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -32,9 +34,19 @@ final class BenchmarkTables {
     }
 
     List<Section> sections() {
+        Path page = root.resolve("docs/reference/performance.md");
         return List.of(
                 new Section(root.resolve("README.md"), "comparison", comparison()),
-                new Section(root.resolve("docs/reference/performance.md"), "membership", membership()));
+                new Section(root.resolve("README.md"), "workloads", recorded("app", WorkloadTables::bestAndWorst)),
+                new Section(page, "workloads", recorded("app", WorkloadTables::app)),
+                new Section(page, "sweep", recorded("sweep", WorkloadTables::sweep)),
+                new Section(page, "membership", membership()));
+    }
+
+    private String recorded(String benchmark, Function<JsonNode, String> text) {
+        Path file = root.resolve("docs/reference/performance").resolve(benchmark + ".json");
+        if (!Files.exists(file)) return "No run of `bench/" + benchmark + "` is recorded.\n";
+        return text.apply(new JsonMapper().readTree(file));
     }
 
     private String comparison() {
@@ -150,12 +162,12 @@ final class BenchmarkTables {
         return text.append(".\n").toString();
     }
 
-    private static String line(List<String> cells) {
+    static String line(List<String> cells) {
         return "| " + String.join(" | ", cells) + " |\n";
     }
 
     /** Returns at most three significant digits. */
-    private static String format(double value) {
+    static String format(double value) {
         if (Double.isNaN(value)) return "–";
         BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(3));
         return String.format(Locale.ROOT, value < 10 ? "%.2f" : "%,.0f", rounded);
