@@ -49,7 +49,12 @@ final class Cluster implements AutoCloseable {
         String shared = Files.createTempFile("delivered", "").toString();
         for (int i = 0; i < MEMBERS; i++) {
             members.add(bench.startJvm(
-                    library.toString() + i, "2g", Member.class, library.name(), String.valueOf(i), shared));
+                    library.toString() + i,
+                    List.of("-Xmx2g"),
+                    Member.class,
+                    library.name(),
+                    String.valueOf(i),
+                    shared));
             ask(members.size(), "started");
         }
         ask(MEMBERS, "joined");

@@ -69,11 +69,12 @@ public abstract class BenchCommand implements Callable<Integer> {
         return Setup.current("bench/" + name, arguments);
     }
 
-    /** Starts a JVM with the user's options; {@code maxHeap} is as for {@code -Xmx}. */
-    public final ChildJvm startJvm(String process, String maxHeap, Class<?> main, String... mainArguments)
+    /** Starts a JVM with these heap options, and then the user's. */
+    public final ChildJvm startJvm(String process, List<String> heap, Class<?> main, String... mainArguments)
             throws IOException {
-        List<String> options = new ArrayList<>(
-                List.of("-Xmx" + maxHeap, "-XX:+ExitOnOutOfMemoryError", "-Djava.net.preferIPv4Stack=true"));
+        List<String> options =
+                new ArrayList<>(List.of("-XX:+ExitOnOutOfMemoryError", "-Djava.net.preferIPv4Stack=true"));
+        options.addAll(heap);
         for (String option : jvmOptions) options.add(option.replace("%i", process));
         return new ChildJvm(options, main, List.of(mainArguments), scratch().resolve(process + ".log"));
     }

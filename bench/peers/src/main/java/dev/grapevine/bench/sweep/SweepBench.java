@@ -22,6 +22,10 @@ import picocli.CommandLine.Parameters;
                         + Curve.MAX_DROP + " times, or if a case fails.")
 public final class SweepBench extends BenchCommand {
     private static final int JIT_WARM_UP_MILLIS = 3000;
+    private static final int JVM_START_SECONDS = 30;
+
+    /** The page faults of a growing heap would look like cliffs. */
+    private static final List<String> HEAP = List.of("-Xms4g", "-Xmx4g", "-XX:+AlwaysPreTouch");
 
     /** What is stored in JSON. */
     record Results(Setup setup, double maxDrop, List<String> problems, List<Curve> curves) {}
@@ -114,11 +118,11 @@ public final class SweepBench extends BenchCommand {
     }
 
     private double run(Trial trial) throws IOException {
-        if (worker == null) worker = startJvm("worker", "4g", Worker.class, System.getProperty("java.io.tmpdir"));
+        long seconds = (long) timeoutSeconds + (worker == null ? JVM_START_SECONDS : 0);
+        if (worker == null) worker = startJvm("worker", HEAP, Worker.class, System.getProperty("java.io.tmpdir"));
         worker.send(Worker.JSON.writeValueAsString(trial));
-        return worker.answer(Duration.ofSeconds(timeoutSeconds)
-                .plusMillis(trial.warmUpMillis())
-                .plusMillis(trial.measureMillis()));
+        return worker.answer(
+                Duration.ofSeconds(seconds).plusMillis(trial.warmUpMillis()).plusMillis(trial.measureMillis()));
     }
 
     private void stopWorker() {
