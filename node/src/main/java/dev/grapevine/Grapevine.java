@@ -8,6 +8,7 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -341,12 +342,16 @@ public final class Grapevine implements AutoCloseable {
      * unreachable or join later also receive it. Every node, including this one, delivers it once; see {@link
      * #onRumor}.
      *
-     * @param value up to 1 MiB when encoded
+     * @param value up to 1 MiB when encoded; a larger one is rejected as {@code TOO_LARGE}
      * @return completes once this node has accepted the rumor
      */
     public <T> CompletableFuture<Void> gossip(Codec<T> codec, T value) {
         byte[] payload = rumorCodec(codec).encode(null, value);
-        RumorProtocol.checkPayload(payload);
+        try {
+            RumorProtocol.checkPayload(payload);
+        } catch (CommandRejectedException e) {
+            return driver.failed(new RejectedException(e));
+        }
         return driver.command(new PublishRumor(payload.clone())).thenAccept(id -> {});
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rpc.RpcProtocol;
@@ -9,6 +10,7 @@ import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -19,10 +21,12 @@ final class IncomingCall {
     private final RequestReceived received;
     private final Driver driver;
     private final AtomicBoolean responded = new AtomicBoolean();
+    private final CompletableFuture<Void> ended; // with the response, or at the deadline
 
     IncomingCall(RequestReceived received, Driver driver) {
         this.received = received;
         this.driver = driver;
+        ended = driver.promise();
     }
 
     String sender() {
@@ -40,42 +44,49 @@ final class IncomingCall {
         return received.identity();
     }
 
-    byte[] copyOfPayload() {
-        return received.payload().clone();
+    /** Returns bytes that nothing else reads. */
+    byte[] payload() {
+        return received.payload();
     }
 
     /** See {@link Request#respond}. */
     CompletableFuture<Void> respond(byte[] bytes) {
-        RpcProtocol.checkPayload("response", bytes);
-        if (!responded.compareAndSet(false, true)) return reject(RejectionReason.CONFLICT, "already responded");
+        try {
+            RpcProtocol.checkPayload("response", bytes);
+        } catch (CommandRejectedException e) {
+            RejectedException tooLarge = new RejectedException(e);
+            fail(tooLarge); // most handlers ignore the future
+            return driver.failed(tooLarge);
+        }
+        if (!responded.compareAndSet(false, true)) return cannotRespond(RejectionReason.CONFLICT, "already responded");
         boolean isLate = driver.machineNanos() >= received.deadlineNanos();
-        if (!driver.post(new RpcCommand.Respond(received, RpcStatus.OK, bytes.clone())))
+        if (!send(RpcStatus.OK, bytes.clone()))
             return driver.closed().isDone()
-                    ? reject(RejectionReason.CLOSED, "the node is closed")
-                    : reject(RejectionReason.OVERLOADED, "command queue is full");
-        if (isLate) return reject(RejectionReason.EXPIRED, "its deadline has passed");
+                    ? cannotRespond(RejectionReason.CLOSED, "the node is closed")
+                    : cannotRespond(RejectionReason.OVERLOADED, "command queue is full");
+        if (isLate) return cannotRespond(RejectionReason.EXPIRED, "its deadline has passed");
         CompletableFuture<Void> accepted = driver.promise();
         accepted.complete(null);
         return accepted;
     }
 
-    private CompletableFuture<Void> reject(RejectionReason reason, String why) {
+    private CompletableFuture<Void> cannotRespond(RejectionReason reason, String why) {
         return driver.failed(
                 new RejectedException(reason, "cannot respond to the request from " + sender() + ": " + why));
     }
 
-    boolean hasResponded() {
-        return responded.get();
+    /** Runs an action, which must not block, once the response is sent or the deadline has passed. */
+    void whenEnded(Runnable action) {
+        if (ended.isDone()) action.run();
+        else
+            ended.completeOnTimeout(
+                            null, Math.max(0, received.deadlineNanos() - driver.machineNanos()), TimeUnit.NANOSECONDS)
+                    .thenRun(action);
     }
 
-    void rejectNotOwner() {
-        responded.set(true);
-        send(RpcStatus.NOT_OWNER, received.key().getBytes(StandardCharsets.UTF_8));
-    }
-
-    void rejectBusy() {
-        responded.set(true);
-        send(RpcStatus.BUSY, new byte[0]);
+    /** Tells the sender why the handler was not called. */
+    void reject(RpcStatus status) {
+        send(status, status == RpcStatus.NOT_OWNER ? received.key().getBytes(StandardCharsets.UTF_8) : new byte[0]);
     }
 
     void fail(Throwable error) {
@@ -88,7 +99,9 @@ final class IncomingCall {
     }
 
     // Fire and forget: the machine drops a response that is too late.
-    private void send(RpcStatus status, byte[] payload) {
-        driver.post(new RpcCommand.Respond(received, status, payload));
+    private boolean send(RpcStatus status, byte[] payload) {
+        boolean isPosted = driver.post(new RpcCommand.Respond(received, status, payload));
+        ended.complete(null);
+        return isPosted;
     }
 }

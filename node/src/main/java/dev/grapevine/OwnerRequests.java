@@ -89,7 +89,7 @@ final class OwnerRequests {
                     .orElse(null);
             if (owner == null) return retryOrFail(noOwner(), true);
             Duration remaining = Duration.ofNanos(Math.max(1, deadlineNanos - driver.nowNanos()));
-            return rpc.request(owner, ring, key, payload, remaining)
+            return rpc.request(owner, ring, key, payload, remaining, bytes -> bytes)
                     .exceptionallyCompose(error -> onError(owner, error));
         }
 

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryProtocol;
 import dev.grapevine.query.QueryReceived;
@@ -67,13 +68,18 @@ public final class Query<Q, R> {
         }
 
         /**
-         * Sends a response of up to 1024 bytes. Fails with {@link RejectedException} past the deadline, or if one was sent.
+         * Sends a response of up to 1024 bytes. Fails with {@link RejectedException} if it is larger, past the
+         * deadline, or if one was sent.
          *
-         * @throws IllegalArgumentException if it is larger, or the codec cannot encode it
+         * @throws IllegalArgumentException if the codec cannot encode it
          */
         public CompletableFuture<Void> respond(R response) {
             byte[] bytes = query.responses.encode(null, response).clone();
-            QueryProtocol.checkPayload("response", bytes.length);
+            try {
+                QueryProtocol.checkPayload("response", bytes.length);
+            } catch (CommandRejectedException e) {
+                return query.driver.failed(new RejectedException(e));
+            }
             return query.driver
                     .command(new QueryCommand.Respond(received.sender(), received.id(), bytes))
                     .thenAccept(result -> {});
@@ -154,12 +160,16 @@ public final class Query<Q, R> {
      *
      * @param request up to 1024 bytes when encoded
      * @return completes when all members have responded or the deadline has passed. Fails with {@link RejectedException}
-     *     if too many queries are in flight
-     * @throws IllegalArgumentException if the request is larger, or the codec cannot encode it
+     *     if the request is larger, or too many queries are in flight
+     * @throws IllegalArgumentException if the codec cannot encode the request
      */
     public CompletableFuture<Result<R>> send(Q request) {
         byte[] payload = requests.encode(null, request).clone();
-        QueryProtocol.checkPayload("query", payload.length);
+        try {
+            QueryProtocol.checkPayload("query", payload.length);
+        } catch (CommandRejectedException e) {
+            return driver.failed(new RejectedException(e));
+        }
         return driver.command(new QueryCommand.Start(name, payload, tags, timeout.toNanos()))
                 .thenApply(reply -> decode((QueryProtocol.Result) reply));
     }

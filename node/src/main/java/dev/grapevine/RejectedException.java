@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.runtime.Driver;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,10 @@ public final class RejectedException extends GrapevineException {
     RejectedException(RejectionReason reason, String message, @Nullable Throwable cause) {
         super(message, cause);
         this.reason = Objects.requireNonNull(reason, "reason must not be null");
+    }
+
+    RejectedException(CommandRejectedException rejection) {
+        this(rejection.reason(), rejection.getMessage());
     }
 
     /** Returns why the operation was rejected. */

@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.core.PeerIdentity;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,7 +19,7 @@ public final class Request<Q, R> {
     /** @throws DecodingException if the codec rejects the request */
     Request(IncomingCall call, CheckedCodec<Q> requests, CheckedCodec<R> responses) {
         this.call = call;
-        this.value = requests.decode(call.copyOfPayload(), call.key(), call::sender);
+        this.value = requests.decode(call.payload(), call.key(), call::sender);
         this.responses = responses;
     }
 
@@ -46,14 +47,19 @@ public final class Request<Q, R> {
     }
 
     /**
-     * Sends the response at once. The handler may go on working.
+     * Sends the response at once. The handler may go on working, or may have returned already. Thread-safe.
      *
      * @param response up to 16 MiB when encoded
      * @return completes once this node has accepted the response. Fails with {@link RejectedException} past the deadline, if
-     *     one was sent, or if the handler has returned
-     * @throws IllegalArgumentException if it is larger, or the codec cannot encode it
+     *     one was sent, or if it is too large, which also {@linkplain #fail fails} the request
+     * @throws IllegalArgumentException if the codec cannot encode it
      */
     public CompletableFuture<Void> respond(R response) {
         return call.respond(responses.encode(call.key(), response));
+    }
+
+    /** Fails the request as if the handler had thrown {@code error}, unless it was responded to. Thread-safe. */
+    public void fail(Throwable error) {
+        call.fail(Objects.requireNonNull(error, "error must not be null"));
     }
 }

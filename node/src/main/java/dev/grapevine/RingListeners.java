@@ -23,8 +23,8 @@ final class RingListeners {
     private final List<Consumer<? super Predicate<String>>> assigned =
             new ArrayList<>(); // guarded by this, like all below
     private final List<Consumer<? super Predicate<String>>> revoked = new ArrayList<>();
-    private final List<String> activeKeys = new ArrayList<>(); // with a running request handler
-    private final List<Thread> workers = new ArrayList<>(); // in such a handler or in a listener
+    private final List<String> activeKeys = new ArrayList<>(); // with a request under way
+    private final List<Thread> workers = new ArrayList<>(); // in a request handler or in a listener
     private Slots owned = Slots.NONE;
     private long finishedRevocation; // the last one whose listeners have returned
     private long confirmedRevocation;
@@ -85,22 +85,21 @@ final class RingListeners {
             });
     }
 
-    private synchronized void enter() {
+    /** Notes that the current thread runs a listener or a request handler, until {@link #exit}. */
+    synchronized void enter() {
         workers.add(Thread.currentThread());
     }
 
-    private synchronized void exit() {
+    synchronized void exit() {
         workers.remove(Thread.currentThread());
     }
 
     synchronized void beginRequest(String key) {
         activeKeys.add(key);
-        enter();
     }
 
     synchronized void endRequest(String key) {
         activeKeys.remove(key);
-        exit();
         confirm();
     }
 

@@ -12,9 +12,9 @@ public final class RpcException extends GrapevineException {
     public enum Reason {
         /** The member has no handler with that name. */
         NO_HANDLER("has no such handler"),
-        /** The handler threw an exception, or too many responses are queued for this sender; see the message. */
+        /** The handler failed, its response is too large, or too many are queued for this sender; see the message. */
         FAILED("failed to handle the request"),
-        /** Too many requests from this node are queued for that handler. */
+        /** The handler is overloaded: the request would wait too long, or too many from this node are queued. */
         BUSY("is busy"),
         /** The member does not own the key, or the key has no owner. */
         NOT_OWNER("does not own the key"),

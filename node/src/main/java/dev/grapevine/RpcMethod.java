@@ -1,10 +1,12 @@
 package dev.grapevine;
 
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.rpc.RpcProtocol;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,23 +48,41 @@ public final class RpcMethod<Q, R> {
     }
 
     /**
-     * Registers the handler, which must {@link Request#respond} before it returns. If it does not, or if it throws, the
-     * sender receives an error. The handler may block: one member's requests to it are handled sequentially, and those from
-     * different members or to different handlers in parallel. A request sent from within a handler does not queue behind the
-     * requests that led to it, so handlers may wait for requests back to their callers.
+     * Registers the handler. It may block, and may {@link Request#respond} or {@link Request#fail} after it has returned. If it
+     * throws, the request fails. A request is under way until the handler has returned, and it has a response or has timed out.
+     *
+     * <p>Requests with the same {@link Request#key} are handled one at a time, in the order of their arrival. All others are
+     * handled in parallel, so the handler must be thread-safe. It gets up to 64 threads, and 16 more for senders that have nothing
+     * under way. The number of requests under way adapts to how long they take. One that would wait too long for its timeout
+     * fails with {@code BUSY}. A request sent from within a handler does not queue behind the requests that led to it, so
+     * handlers may wait for requests back to their callers.
      *
      * @throws RejectedException if a handler with this name is already registered
      */
     public Subscription onRequest(Consumer<? super Request<Q, R>> handler) {
-        Objects.requireNonNull(handler, "handler must not be null");
-        return dispatcher.register(name, call -> handler.accept(new Request<>(call, requests, responses)));
+        return register(ConcurrencyLimit.adaptive(), handler);
     }
 
     /**
-     * Sends a request to one member. It is delivered at most once. Requests from this node to one handler
-     * of one member are handled in order, if they are sent outside handlers or equally deep in a chain of requests.
+     * Like {@link #onRequest(Consumer)}, with a fixed limit.
      *
-     * @param request up to 16 MiB when encoded
+     * @param concurrency how many requests may be under way at each depth of a chain of requests, {@code >= 1}. With 1, each
+     *     member's requests are handled in the order sent
+     */
+    public Subscription onRequest(int concurrency, Consumer<? super Request<Q, R>> handler) {
+        return register(ConcurrencyLimit.fixed(concurrency), handler);
+    }
+
+    private Subscription register(ConcurrencyLimit limit, Consumer<? super Request<Q, R>> handler) {
+        Objects.requireNonNull(handler, "handler must not be null");
+        return dispatcher.register(name, limit, call -> handler.accept(new Request<>(call, requests, responses)));
+    }
+
+    /**
+     * Sends a request to one member. It is delivered at most once. It may be handled in parallel with earlier
+     * requests, unless the handler has a {@linkplain #onRequest(int, Consumer) concurrency} of 1.
+     *
+     * @param request up to 16 MiB when encoded; a larger one is rejected as {@code TOO_LARGE}
      * @param timeout up to an hour
      * @return the response. Fails with {@link RpcException} if there is none, and otherwise like the futures of
      *     {@link Grapevine}
@@ -71,7 +91,11 @@ public final class RpcMethod<Q, R> {
     public CompletableFuture<Response<R>> request(String member, Q request, Duration timeout) {
         Grapevine.checkMemberName(member);
         RpcProtocol.checkTimeout(Waits.toNanos(timeout));
-        return decode(null, dispatcher.request(member, name, "", encode(null, request), timeout));
+        return send(
+                null,
+                request,
+                payload -> dispatcher.request(
+                        member, name, "", payload, timeout, bytes -> responses.decode(bytes, null, () -> member)));
     }
 
     /** Like {@link #request(String, Object, Duration)}, with a timeout of 5 seconds. */
@@ -87,7 +111,7 @@ public final class RpcMethod<Q, R> {
      * need not have opened the ring.
      *
      * @param key 1 to 1024 bytes of UTF-8; available to the handler as {@link Request#key}
-     * @param request up to 16 MiB when encoded
+     * @param request up to 16 MiB when encoded; a larger one is rejected as {@code TOO_LARGE}
      * @param timeout for all attempts together, up to an hour
      * @return the response; fails like {@link #request(String, Object, Duration)}
      * @throws IllegalArgumentException if an argument is out of range, or the codec cannot encode the request
@@ -96,7 +120,7 @@ public final class RpcMethod<Q, R> {
         Ring.checkKey(key);
         long nanos = Waits.toNanos(timeout);
         RpcProtocol.checkTimeout(nanos);
-        return decode(key, ownerRequests.send(name, key, encode(key, request).clone(), nanos));
+        return send(key, request, payload -> decode(key, ownerRequests.send(name, key, payload.clone(), nanos)));
     }
 
     /** Like {@link #requestOwner(String, Object, Duration)}, with a timeout of 10 seconds. */
@@ -104,13 +128,18 @@ public final class RpcMethod<Q, R> {
         return requestOwner(key, request, DEFAULT_OWNER_TIMEOUT);
     }
 
-    private byte[] encode(@Nullable String key, Q request) {
+    private CompletableFuture<Response<R>> send(
+            @Nullable String key, Q request, Function<byte[], CompletableFuture<Response<R>>> sender) {
         byte[] payload = requests.encode(key, request);
-        RpcProtocol.checkPayload("request", payload);
-        return payload;
+        try {
+            RpcProtocol.checkPayload("request", payload);
+        } catch (CommandRejectedException e) {
+            return dispatcher.failed(new RejectedException(e));
+        }
+        return sender.apply(payload);
     }
 
-    private CompletableFuture<Response<R>> decode(@Nullable String key, CompletableFuture<Response<byte[]>> pending) {
+    private CompletableFuture<Response<R>> decode(String key, CompletableFuture<Response<byte[]>> pending) {
         return pending.thenApply(response ->
                 new Response<>(response.member(), responses.decode(response.value(), key, response::member)));
     }

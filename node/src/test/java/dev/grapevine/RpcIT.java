@@ -19,7 +19,7 @@ class RpcIT {
         try (Grapevine a = Grapevine.start("a");
                 Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
             List<Integer> sizes = new CopyOnWriteArrayList<>();
-            b.rpc().method("size", Codec.BYTES, Codec.STRING).onRequest(request -> {
+            b.rpc().method("size", Codec.BYTES, Codec.STRING).onRequest(1, request -> {
                 sizes.add(request.value().length);
                 request.respond(request.sender() + " " + request.value().length);
             });

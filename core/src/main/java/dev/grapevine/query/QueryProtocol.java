@@ -216,14 +216,16 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
     }
 
     /**
-     * Throws {@link IllegalArgumentException} if the payload is too large.
+     * Throws {@link CommandRejectedException} if the payload is too large.
      *
      * @param kind {@code query} or {@code response}, for the error message
      */
     public static void checkPayload(String kind, int bytes) {
         if (bytes > QueryMessage.MAX_PAYLOAD_BYTES)
-            throw new IllegalArgumentException(kind + " payload is " + bytes + " bytes, the limit is "
-                    + QueryMessage.MAX_PAYLOAD_BYTES + " bytes");
+            throw new CommandRejectedException(
+                    RejectionReason.TOO_LARGE,
+                    kind + " payload is " + bytes + " bytes, the limit is " + QueryMessage.MAX_PAYLOAD_BYTES
+                            + " bytes");
     }
 
     private void sendRound(long id, ProtocolContext context, List<Effect<QueryMessage>> effects) {

@@ -29,8 +29,7 @@ public sealed interface RpcCommand extends Command {
     /**
      * Responds to a {@link RequestReceived}, at most once. Rejected after the deadline.
      *
-     * @param status {@link RpcStatus#OK}, {@link RpcStatus#FAILED}, {@link RpcStatus#BUSY} or {@link
-     *     RpcStatus#NOT_OWNER}
+     * @param status one that the callee can decide: up to {@link RpcStatus#NOT_OWNER}
      * @param payload up to 16 MiB
      */
     record Respond(RequestReceived request, RpcStatus status, byte[] payload) implements RpcCommand {}

@@ -199,14 +199,16 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     }
 
     /**
-     * Throws {@link IllegalArgumentException} if the payload is too large.
+     * Throws {@link CommandRejectedException} if the payload is too large.
      *
      * @param kind {@code request} or {@code response}, for the error message
      */
     public static void checkPayload(String kind, byte[] payload) {
         if (payload.length > RpcMessage.MAX_PAYLOAD_BYTES)
-            throw new IllegalArgumentException(kind + " payload is " + payload.length + " bytes, the limit is "
-                    + RpcMessage.MAX_PAYLOAD_BYTES + " bytes");
+            throw new CommandRejectedException(
+                    RejectionReason.TOO_LARGE,
+                    kind + " payload is " + payload.length + " bytes, the limit is " + RpcMessage.MAX_PAYLOAD_BYTES
+                            + " bytes");
     }
 
     private void complete(long id, RpcStatus status, byte[] payload, List<Effect<RpcMessage>> effects) {

@@ -306,10 +306,11 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     // ---- stored rumors
 
-    /** Throws {@link IllegalArgumentException} if the payload is too large. */
+    /** Throws {@link CommandRejectedException} if the payload is too large. */
     public static void checkPayload(byte[] payload) {
         if (payload.length > MAX_BYTES)
-            throw new IllegalArgumentException(
+            throw new CommandRejectedException(
+                    RejectionReason.TOO_LARGE,
                     "rumor payload is " + payload.length + " bytes, the limit is " + MAX_BYTES + " bytes");
     }
 

@@ -67,6 +67,15 @@ public interface Driver extends AutoCloseable {
     }
 
     /**
+     * Like {@link #command(Command)}, for a caller that completes a {@link #promise} of its own.
+     *
+     * @param completion gets the machine's result or a {@link Throwable}; otherwise as for {@link #completeLater}
+     */
+    default void command(Command command, CompletableFuture<?> promise, Consumer<Object> completion) {
+        command(command).whenComplete((result, error) -> completion.accept(error == null ? result : error));
+    }
+
+    /**
      * Submits a command that is built only when its turn comes, so that it can include whatever has accumulated until
      * then. It keeps its order with other commands, and the limit of the command queue does not apply: the caller must
      * bound what it submits. Both functions run on the event loop, so they must neither block nor call application code.

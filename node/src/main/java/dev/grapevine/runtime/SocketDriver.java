@@ -133,9 +133,14 @@ public final class SocketDriver implements Driver {
     @Override
     public <T> CompletableFuture<T> command(Command command, Function<Object, T> conversion) {
         CompletableFuture<T> result = promise();
-        Consumer<Object> onDone = outcome -> completeLater(result, () -> convert(outcome, conversion, result));
-        if (!submit(() -> runner.command(command, onDone))) convert(rejection(), conversion, result);
+        command(command, result, outcome -> convert(outcome, conversion, result));
         return result;
+    }
+
+    @Override
+    public void command(Command command, CompletableFuture<?> promise, Consumer<Object> completion) {
+        Consumer<Object> onDone = outcome -> completeLater(promise, () -> completion.accept(outcome));
+        if (!submit(() -> runner.command(command, onDone))) completion.accept(rejection());
     }
 
     // Errors are wrapped as by a dependent stage.

@@ -40,11 +40,11 @@ final class RpcWorkload implements Workload {
 
     @Override
     public void open(Instance instance) {
-        instance.node.rpc().method("echo", Codec.STRING, Codec.STRING).onRequest(request -> {
+        instance.node.rpc().method("echo", Codec.STRING, Codec.STRING).onRequest(1, request -> {
             echo(instance, request);
             request.respond("");
         });
-        instance.node.rpc().method("slow", Codec.STRING, Codec.STRING).onRequest(request -> {
+        instance.node.rpc().method("slow", Codec.STRING, Codec.STRING).onRequest(1, request -> {
             cluster.sleep(1);
             request.respond("");
         });

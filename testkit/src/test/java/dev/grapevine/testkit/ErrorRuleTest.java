@@ -24,6 +24,7 @@ import dev.grapevine.RingOwners;
 import dev.grapevine.RpcException;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.Service;
+import dev.grapevine.Subscription;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.WriteResult;
@@ -127,7 +128,6 @@ class ErrorRuleTest {
             new Limit("ring key", 1024, size -> node -> method(node).requestOwner(text(size), EMPTY)));
 
     private static final List<Limit> SIZES = List.of(
-            new Limit("rumor", MIB, size -> node -> node.gossip(Codec.BYTES, new byte[size])),
             new Limit("message", 64 * MIB, size -> node -> topic(node).publish(new byte[size])),
             new Limit("map key", 255, size -> node -> map(node).put(text(size), EMPTY)),
             new Limit("watched map key", 255, size -> node -> map(node).onKeyChange(text(size), change -> {})),
@@ -166,13 +166,7 @@ class ErrorRuleTest {
             new Limit("node state prefix", 255, size -> node -> node.state().nodeState(text(size), Codec.BYTES)),
             new Limit("deregistered id", 247, size -> node -> node.services().deregister(text(size))),
             new Limit("tags", 507, size -> node -> node.setTags(Map.of("k", text(size)))),
-            new Limit("query payload", 1024, size -> node -> query(node).send(new byte[size])),
             new Limit("query timeout", 3600, size -> node -> query(node).timeout(Duration.ofSeconds(size))),
-            new Limit("request", 16 * MIB, size -> node -> method(node).request(node.name(), new byte[size])),
-            new Limit(
-                    "request to an owner",
-                    16 * MIB,
-                    size -> node -> method(node).requestOwner("k", new byte[size])),
             new Limit(
                     "request timeout",
                     3600,
@@ -339,9 +333,9 @@ class ErrorRuleTest {
                         outcome(() -> write.replicatedToAll(NEGATIVE)),
                         outcome(() -> write.replicatedToQuorum(NEGATIVE)),
                         outcome(() -> write.replicatedTo(0)),
-                        outcome(() -> publication.deliveredToAll(NEGATIVE)),
-                        outcome(() -> request.respond(new byte[1025]))))
+                        outcome(() -> publication.deliveredToAll(NEGATIVE))))
                 .containsOnly(ILLEGAL_ARGUMENT);
+        assertThat(outcome(() -> request.respond(new byte[1025]))).isEqualTo(fails(RejectionReason.TOO_LARGE));
         assertThat(outcome(() -> request.respond(new byte[1024]))).isEqualTo(ACCEPTED);
         assertThat(outcome(() -> request.respond(EMPTY))).isEqualTo(fails(CONFLICT));
     }
@@ -544,6 +538,30 @@ class ErrorRuleTest {
         method(node).request(node.name(), EMPTY, SECOND);
         cluster.runFor(SECOND.multipliedBy(3));
         assertThat(outcomes).containsExactly(ACCEPTED, fails(CONFLICT), fails(EXPIRED), fails(CONFLICT));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void anOversizedRumorQueryRequestOrResponseIsTooLarge(SimulatedCluster cluster) {
+        Grapevine self = cluster.node(0);
+        self.ring("r");
+        Subscription handler = method(self).onRequest(request -> request.respond(EMPTY));
+        for (Limit limit : List.of(
+                new Limit("rumor", MIB, size -> node -> node.gossip(Codec.BYTES, new byte[size])),
+                new Limit("query", 1024, size -> node -> query(node).send(new byte[size])),
+                new Limit("request", 16 * MIB, size -> node -> method(node).request(node.name(), new byte[size])),
+                new Limit("requestOwner", 16 * MIB, size -> node -> method(node).requestOwner("k", new byte[size])))) {
+            assertAll(self, Map.of(limit.name(), limit.call().apply(limit.limit())), ACCEPTED);
+            assertAll(
+                    self,
+                    Map.of(limit.name(), limit.call().apply(limit.limit() + 1)),
+                    fails(RejectionReason.TOO_LARGE));
+        }
+        handler.close();
+
+        List<String> outcomes = new ArrayList<>();
+        method(self).onRequest(request -> outcomes.add(outcome(() -> request.respond(new byte[16 * MIB + 1]))));
+        assertThat(outcome(() -> method(self).request(self.name(), EMPTY))).isEqualTo("fails with FAILED");
+        assertThat(outcomes).containsExactly(fails(RejectionReason.TOO_LARGE));
     }
 
     @Test

@@ -25,7 +25,7 @@ class RpcBulkheadTest {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(index == 2 ? 128 << 20 : 1 << 30));
             cluster.awaitJoined();
-            cluster.node(2).rpc().method("slow", Codec.STRING, Codec.STRING).onRequest(request -> {
+            cluster.node(2).rpc().method("slow", Codec.STRING, Codec.STRING).onRequest(4, request -> {
                 cluster.runFor(Duration.ofMillis(100));
                 request.respond("");
             });
@@ -154,11 +154,11 @@ class RpcBulkheadTest {
     @GrapevineTest(nodes = 3, seeds = 3)
     void forwardedRequestsKeepTheirOrder(SimulatedCluster cluster) {
         List<String> handled = new ArrayList<>();
-        cluster.node(1).rpc().method("h", Codec.BYTES, Codec.BYTES).onRequest(request -> {
+        cluster.node(1).rpc().method("h", Codec.BYTES, Codec.BYTES).onRequest(1, request -> {
             cluster.node(1).rpc().method("h", Codec.BYTES, Codec.BYTES).request("node-2", request.value());
             request.respond(new byte[0]);
         });
-        cluster.node(2).rpc().method("h", Codec.STRING, Codec.STRING).onRequest(request -> {
+        cluster.node(2).rpc().method("h", Codec.STRING, Codec.STRING).onRequest(1, request -> {
             cluster.runFor(Duration.ofMillis(cluster.random().nextInt(20)));
             handled.add(request.value());
             request.respond("");
@@ -181,7 +181,7 @@ class RpcBulkheadTest {
     @GrapevineTest(nodes = 2, seeds = 3)
     void requestsThatOvertakeEachOtherWaitForNoRetransmission(SimulatedCluster cluster) {
         List<String> handled = new ArrayList<>();
-        cluster.node(1).rpc().method("log", Codec.STRING, Codec.STRING).onRequest(request -> {
+        cluster.node(1).rpc().method("log", Codec.STRING, Codec.STRING).onRequest(1, request -> {
             handled.add(request.value());
             request.respond("");
         });

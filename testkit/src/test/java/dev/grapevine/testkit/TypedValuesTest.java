@@ -190,7 +190,7 @@ class TypedValuesTest {
     void aHandlerThatDoesNotRespondFailsTheCall() {
         reader.rpc().method("m", Codec.LONG, Codec.STRING).onRequest(request -> received.add(request.key()));
         assertThatThrownBy(writer.rpc().method("m", Codec.LONG, Codec.STRING).request(reader.name(), 1L)::join)
-                .hasMessageContaining("the handler returned without responding");
+                .hasMessageContaining("did not respond in time");
         assertThat(received).containsExactly(Optional.empty());
     }
 

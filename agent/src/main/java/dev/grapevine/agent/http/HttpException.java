@@ -28,7 +28,7 @@ public final class HttpException extends RuntimeException {
     public static int statusOf(GrapevineException failure) {
         if (!(failure instanceof RejectedException rejected)) return failure.isRetryable() ? 503 : 500;
         return switch (rejected.reason()) {
-            case INVALID, LIMIT_EXCEEDED -> 400;
+            case INVALID, LIMIT_EXCEEDED, TOO_LARGE -> 400;
             case UNKNOWN_MEMBER -> 404;
             case CONFLICT -> 409;
             case EXPIRED -> 410;

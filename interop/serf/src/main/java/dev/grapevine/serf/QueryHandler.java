@@ -72,7 +72,7 @@ final class QueryHandler {
         long id = query.id() > 0 ? query.id() : context.random.nextInt(Integer.MAX_VALUE);
         SerfMessage.Query message = message(context.settings, query, context.queryClock.time(), id, timeout);
         String error = sizeError(context.settings, message);
-        if (error != null) return new CommandRejectedException(RejectionReason.LIMIT_EXCEEDED, error);
+        if (error != null) return new CommandRejectedException(RejectionReason.TOO_LARGE, error);
         Bytes encoded = message.encode();
         QueryKey key = new QueryKey(message.lTime(), message.id());
         outbound.put(key, new OutboundQuery(encoded, listener, new LinkedHashSet<>(), new LinkedHashSet<>()));
@@ -103,13 +103,13 @@ final class QueryHandler {
     }
 
     /** Returns Serf's error if the query is too large, otherwise null. */
-    static @Nullable String sizeError(SerfSettings settings, SerfMessage.Query query) {
+    private static @Nullable String sizeError(SerfSettings settings, SerfMessage.Query query) {
         int limit = settings.querySizeLimit;
         return query.encode().size() > limit ? "query exceeds limit of " + limit + " bytes" : null;
     }
 
     /** Returns Serf's error if the response is too large, otherwise null. */
-    static @Nullable String sizeError(SerfSettings settings, QueryKey key, @Nullable Bytes payload) {
+    private static @Nullable String sizeError(SerfSettings settings, QueryKey key, @Nullable Bytes payload) {
         int limit = settings.queryResponseSizeLimit;
         int size = response(settings, key, payload).encode().size();
         return size > limit ? RESPONSE_FAILED + "response exceeds limit of " + limit + " bytes" : null;
@@ -223,14 +223,14 @@ final class QueryHandler {
     /** Responds to a query, at most once. Returns null on success, otherwise the error. */
     @Nullable
     CommandRejectedException respond(QueryKey key, @Nullable Bytes payload) {
+        String error = sizeError(context.settings, key, payload);
+        if (error != null) return new CommandRejectedException(RejectionReason.TOO_LARGE, error);
         SerfMessage.Query query = inbound.get(key);
         if (query == null)
             return responded.contains(key)
                     ? new CommandRejectedException(RejectionReason.CONFLICT, RESPONSE_FAILED + "response already sent")
                     : new CommandRejectedException(
                             RejectionReason.EXPIRED, RESPONSE_FAILED + "response is past the deadline");
-        String error = sizeError(context.settings, key, payload);
-        if (error != null) return new CommandRejectedException(RejectionReason.LIMIT_EXCEEDED, error);
         inbound.remove(key);
         context.timers.cancel(new Timer.ResponseDeadline(key));
         responded.add(key);

@@ -41,25 +41,13 @@ public final class SerfMachine implements Machine {
     }
 
     /**
-     * Checks what can be checked of a command's size without the machine's state, so that any thread may call this.
-     * Serf's limits apply after encoding, and a Lamport time takes one to nine bytes: an event or query that just passes
-     * may still be rejected with {@link RejectionReason#LIMIT_EXCEEDED}.
+     * Checks the size of tags. Any thread may call this.
      *
-     * @throws IllegalArgumentException if an event, a query, a response or tags exceed their limit
+     * @throws IllegalArgumentException if they exceed 512 bytes when encoded
      */
-    public void checkSize(SerfCommand command) {
-        SerfSettings settings = context.settings;
-        String error = switch (command) {
-            case SerfCommand.SendUserEvent event -> UserEventHandler.sizeError(settings, event, 0);
-            case SerfCommand.Query query ->
-                QueryHandler.sizeError(
-                        settings, QueryHandler.message(settings, query, 0, query.id(), query.timeoutNanos()));
-            case SerfCommand.Respond(QueryKey key, Bytes payload) -> QueryHandler.sizeError(settings, key, payload);
-            case SerfCommand.SetTags(Map<String, String> newTags) ->
-                TagCodec.encode(newTags, settings.protocol).size() > TagCodec.MAX_BYTES ? tagsTooLargeMessage() : null;
-            default -> null;
-        };
-        if (error != null) throw new IllegalArgumentException(error);
+    public void checkTags(Map<String, String> newTags) {
+        if (TagCodec.encode(newTags, context.settings.protocol).size() > TagCodec.MAX_BYTES)
+            throw new IllegalArgumentException(tagsTooLargeMessage());
     }
 
     private static String tagsTooLargeMessage() {

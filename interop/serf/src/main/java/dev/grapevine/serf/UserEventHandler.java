@@ -36,7 +36,7 @@ final class UserEventHandler {
     }
 
     /** Returns Serf's error if the event is too large at this Lamport time, otherwise null. */
-    static @Nullable String sizeError(SerfSettings settings, SerfCommand.SendUserEvent command, long lTime) {
+    private static @Nullable String sizeError(SerfSettings settings, SerfCommand.SendUserEvent command, long lTime) {
         int limit = settings.userEventSizeLimit;
         int rawSize = command.name().getBytes(StandardCharsets.UTF_8).length
                 + (command.payload() == null ? 0 : command.payload().size());
@@ -54,7 +54,7 @@ final class UserEventHandler {
         long lTime = context.eventClock.time();
         String error = sizeError(context.settings, command, lTime);
         if (error != null) {
-            context.reject(id, RejectionReason.LIMIT_EXCEEDED, error);
+            context.reject(id, RejectionReason.TOO_LARGE, error);
             return;
         }
         SerfMessage.UserEvent event = message(command, lTime);

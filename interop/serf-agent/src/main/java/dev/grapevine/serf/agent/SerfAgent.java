@@ -148,7 +148,7 @@ final class SerfAgent implements AutoCloseable {
         log.debug("agent: Requesting user event send: " + name + ". Coalesced: " + coalesce + ". Payload: "
                 + quoted(payload));
         SerfCommand command = new SerfCommand.SendUserEvent(name, payload, coalesce);
-        await("failed to send user event", submit(() -> node.command(command, Long.class)));
+        await("failed to send user event", node.command(command, Long.class));
     }
 
     SerfQuery query(SerfCommand.Query query, SerfQuery.Listener listener) throws UserError {
@@ -157,7 +157,7 @@ final class SerfAgent implements AutoCloseable {
         if (query.name().startsWith("_serf_") && !ping)
             throw new UserError("Queries cannot contain the '_serf_' prefix");
         log.debug("agent: Requesting query send: " + query.name() + ". Payload: " + quoted(query.payload()));
-        return await("failed to start user query", submit(() -> node.query(query, listener)));
+        return await("failed to start user query", node.query(query, listener));
     }
 
     private static String quoted(@Nullable Bytes payload) {
@@ -165,7 +165,7 @@ final class SerfAgent implements AutoCloseable {
     }
 
     CompletableFuture<Void> respond(SerfEvent.QueryReceived query, @Nullable Bytes payload) {
-        return submit(() -> node.respond(query.key(), payload));
+        return node.respond(query.key(), payload);
     }
 
     /** Calls the node with a client's arguments. Serf reports those that are too large like any other failure. */

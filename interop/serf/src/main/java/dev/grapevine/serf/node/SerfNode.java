@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a worker thread; they may block and may call
- * the node. An event, query, response or tags beyond {@linkplain SerfMachine#checkSize Serf's size limits} throw {@link
+ * the node. An event, query or response beyond Serf's size limits is rejected as {@code TOO_LARGE}; such tags throw {@link
  * IllegalArgumentException}. A rejected command fails its future with {@link RejectedException}, also after {@link
  * #close}. Call {@link #leave} before {@link #close}
  * for a graceful leave; otherwise the other members report a failure.
@@ -155,7 +155,7 @@ public final class SerfNode implements AutoCloseable {
     public CompletableFuture<SerfQuery> query(SerfCommand.Query query, SerfQuery.Listener listener) {
         long id = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         SerfCommand.Query identified = query.withId(id);
-        machine.checkSize(identified); // before it is registered
+
         SerfQuery running = new SerfQuery(listener);
         queries.put(id, running); // register first: the local ack may arrive immediately
         return command(identified, SerfCommand.QueryStarted.class)
@@ -177,7 +177,7 @@ public final class SerfNode implements AutoCloseable {
 
     /** Runs any command; {@link SerfCommand} documents the result types. */
     public <T> CompletableFuture<T> command(SerfCommand command, Class<T> resultType) {
-        machine.checkSize(command);
+        if (command instanceof SerfCommand.SetTags(Map<String, String> tags)) machine.checkTags(tags);
         return host.command(command).thenApply(resultType::cast);
     }
 

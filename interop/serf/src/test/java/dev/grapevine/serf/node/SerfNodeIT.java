@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -151,14 +152,15 @@ class SerfNodeIT {
     }
 
     @Test
-    void whatExceedsASizeLimitThrowsFromTheCall() throws Exception {
+    void anOversizedPayloadIsTooLargeAndOversizedTagsThrow() throws Exception {
         try (SerfNode node = node("node").start()) {
             Bytes large = Bytes.of(new byte[1024]);
-            assertThatIllegalArgumentException().isThrownBy(() -> node.sendUserEvent("e", large));
-            // Too large only once it is encoded.
-            assertThatIllegalArgumentException().isThrownBy(() -> node.sendUserEvent("e", Bytes.of(new byte[511])));
-            assertThatIllegalArgumentException().isThrownBy(() -> node.query("q", large));
-            assertThatIllegalArgumentException().isThrownBy(() -> node.respond(new QueryKey(1, 1), large));
+            for (CompletableFuture<?> sent : List.of(
+                    node.sendUserEvent("e", large),
+                    node.sendUserEvent("e", Bytes.of(new byte[511])), // too large only once it is encoded
+                    node.query("q", large),
+                    node.respond(new QueryKey(1, 1), large)))
+                assertThatThrownBy(sent::join).cause().hasFieldOrPropertyWithValue("reason", RejectionReason.TOO_LARGE);
             assertThatIllegalArgumentException().isThrownBy(() -> node.setTags(Map.of("k", "v".repeat(512))));
             assertThat(node.respond(new QueryKey(1, 1), null)
                             .handle((done, error) -> error.getCause())
