@@ -60,10 +60,8 @@ final class IncomingCall {
         }
         if (!responded.compareAndSet(false, true)) return cannotRespond(RejectionReason.CONFLICT, "already responded");
         boolean isLate = driver.machineNanos() >= received.deadlineNanos();
-        if (!send(RpcStatus.OK, bytes.clone()))
-            return driver.closed().isDone()
-                    ? cannotRespond(RejectionReason.CLOSED, "the node is closed")
-                    : cannotRespond(RejectionReason.OVERLOADED, "command queue is full");
+        send(RpcStatus.OK, bytes.clone());
+        if (driver.closed().isDone()) return cannotRespond(RejectionReason.CLOSED, "the node is closed");
         if (isLate) return cannotRespond(RejectionReason.EXPIRED, "its deadline has passed");
         CompletableFuture<Void> accepted = driver.promise();
         accepted.complete(null);
@@ -99,9 +97,10 @@ final class IncomingCall {
     }
 
     // Fire and forget: the machine drops a response that is too late.
-    private boolean send(RpcStatus status, byte[] payload) {
-        boolean isPosted = driver.post(new RpcCommand.Respond(received, status, payload));
+    // The command queue's limit does not apply, since there is one response for each request that the event loop has
+    // read.
+    private void send(RpcStatus status, byte[] payload) {
+        driver.submit(() -> new RpcCommand.Respond(received, status, payload), outcome -> {});
         ended.complete(null);
-        return isPosted;
     }
 }

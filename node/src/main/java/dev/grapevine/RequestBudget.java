@@ -4,31 +4,33 @@ import dev.grapevine.rpc.FairShare;
 
 /**
  * Limits the memory of the RPC requests in one direction, fairly among the pairs of a member and a handler. The machine
- * has such limits too, but sees neither the queue of commands before it nor the queues of handlers behind it.
+ * limits only its send queues, and sees neither the commands before it nor the handlers behind it.
  * Thread-safe.
  */
 final class RequestBudget {
-    private static final long OVERHEAD_BYTES = 512; // estimated memory per request besides its payload
 
     private record Owner(String member, String handler) {}
 
     private final FairShare<Owner> shares = new FairShare<>();
     private final long capacityBytes;
+    private final long overheadBytes;
 
-    RequestBudget(long capacityBytes) {
+    /** @param overheadBytes what a request counts for besides its payload */
+    RequestBudget(long capacityBytes, long overheadBytes) {
+        this.overheadBytes = overheadBytes;
         this.capacityBytes = capacityBytes;
     }
 
     /** Reserves memory for a request with a payload of this size. Returns false if there is no room. */
     synchronized boolean tryAcquire(String member, String handler, int payloadBytes) {
         Owner owner = new Owner(member, handler);
-        if (!shares.fits(owner, OVERHEAD_BYTES + payloadBytes, capacityBytes)) return false;
-        shares.add(owner, OVERHEAD_BYTES + payloadBytes);
+        if (!shares.fits(owner, overheadBytes + payloadBytes, capacityBytes)) return false;
+        shares.add(owner, overheadBytes + payloadBytes);
         return true;
     }
 
     synchronized void release(String member, String handler, int payloadBytes) {
-        shares.remove(new Owner(member, handler), OVERHEAD_BYTES + payloadBytes);
+        shares.remove(new Owner(member, handler), overheadBytes + payloadBytes);
     }
 
     synchronized long heldBy(String member, String handler) {

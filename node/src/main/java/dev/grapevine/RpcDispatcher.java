@@ -19,6 +19,9 @@ import java.util.function.Function;
 
 /** Sends RPC requests, and passes incoming ones to their {@link RpcHandler}. */
 final class RpcDispatcher {
+    private static final int OUTGOING_OVERHEAD_BYTES = 512; // estimated memory of a request besides its payload
+    private static final int INCOMING_OVERHEAD_BYTES = 2_048;
+
     private final Driver driver;
 
     private final RingRegistry rings;
@@ -28,8 +31,8 @@ final class RpcDispatcher {
 
     /** @param bufferBytes see {@link dev.grapevine.stack.ProtocolSettings#bufferBytes} */
     RpcDispatcher(Driver driver, RingRegistry rings, long bufferBytes) {
-        this.outgoing = new RequestBudget(2 * bufferBytes);
-        this.incoming = new RequestBudget(2 * bufferBytes);
+        this.outgoing = new RequestBudget(2 * bufferBytes, OUTGOING_OVERHEAD_BYTES);
+        this.incoming = new RequestBudget(2 * bufferBytes, INCOMING_OVERHEAD_BYTES);
         this.driver = driver;
 
         this.rings = rings;

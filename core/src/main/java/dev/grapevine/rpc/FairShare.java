@@ -22,6 +22,7 @@ public final class FairShare<K> {
      * nothing else, so the total can exceed the capacity by one payload of the maximum size.
      */
     public boolean fits(K owner, long bytes, long capacityBytes) {
+        if (totalBytes + bytes <= capacityBytes - totalBytes) return true; // even if it holds everything
         long own = heldBy(owner);
         return own + bytes <= capacityBytes - totalBytes
                 || own <= RESERVED_BYTES && totalBytes <= capacityBytes / 2
@@ -31,9 +32,7 @@ public final class FairShare<K> {
     /** Records that the owner holds this much more. */
     public void add(K owner, long bytes) {
         totalBytes += bytes;
-        long own = heldBy(owner) + bytes;
-        if (own == 0) held.remove(owner);
-        else held.put(owner, own);
+        if (bytes != 0) held.merge(owner, bytes, (own, more) -> own + more == 0 ? null : own + more);
     }
 
     /** Records that the owner holds this much less. */

@@ -15,7 +15,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reliable, ordered channel of frames to one peer. Small frames are sent with best effort. If a frame is too large or an ack is
+ * A reliable, ordered channel of frames to one peer. Small frames are sent with best effort. If a frame is too large, the channel is busy, or an ack is
  * overdue, all unacked frames are retransmitted in order with reliable delivery (go-back-N), and later frames follow them. The
  * receiver drops duplicates, and reorders frames within the best-effort window.
  */
@@ -42,6 +42,14 @@ final class RpcChannel {
             this.bytes = bytes;
             this.expiryNanos = expiryNanos;
         }
+
+        /** Returns what to send now: a request's timeout excludes the time that it has spent here. */
+        Body bodyAt(long nowNanos) {
+            if (!(body instanceof Body.Request request)) return body;
+            int millis = (int) Math.max(1, (expiryNanos - nowNanos) / 1_000_000);
+            return new Body.Request(
+                    request.id(), request.handler(), request.key(), millis, request.depth(), request.payload());
+        }
     }
 
     /** The estimated memory of a queued request or response besides its payload. */
@@ -53,7 +61,7 @@ final class RpcChannel {
     // MiB per peer's stream, and a socket's receive buffer holds the datagrams of a few peers.
     private static final long RELIABLE_WINDOW_BYTES = 1 << 20;
     private static final long BEST_EFFORT_WINDOW_BYTES = 32 << 10;
-    private static final int MIN_BATCH_FRAMES = 4; // in flight; one caller in each direction stays below it
+    private static final int BUSY_FRAMES = 32; // within MIN_FALLBACK_NANOS
     private static final long MAX_EARLY_BYTES = 2 * BEST_EFFORT_WINDOW_BYTES; // a window with its headers
 
     private static final long ACK_DELAY_NANOS = 20_000_000;
@@ -88,6 +96,8 @@ final class RpcChannel {
     private boolean isPeerReliable;
     private long fallbackNanos; // how long frames go reliably after a loss; doubles until a best-effort one is acked
     private long fallbackUntilNanos;
+    private long countedSequence; // the rate of frames is measured from this one and this time
+    private long countedNanos;
     private long ackDueNanos = Long.MAX_VALUE; // deadline of the delayed ack, unless a frame piggybacks it first
     private long backoffNanos;
     private long backoffUntilNanos;
@@ -140,11 +150,10 @@ final class RpcChannel {
     /** Sends as many frames as the window allows, and an ack if one is due. */
     void flush(ProtocolContext context, List<Effect<RpcMessage>> effects) {
         long now = context.nowNanos();
+        if (lastSequence - countedSequence >= BUSY_FRAMES) preferReliableIfBusy(context);
         if (unacked.isEmpty()) {
             isReliable = now < fallbackUntilNanos;
-        } else if (unacked.size() >= MIN_BATCH_FRAMES && context.batchesReliable()) {
-            fallbackUntilNanos = Math.max(fallbackUntilNanos, now + MIN_FALLBACK_NANOS);
-            if (!isReliable) retransmitReliably();
+
         } else if (!isReliable && now - unacked.element().sentNanos >= ACK_TIMEOUT_NANOS) {
             fallbackNanos = Math.clamp(2 * fallbackNanos, MIN_FALLBACK_NANOS, MAX_FALLBACK_NANOS);
             fallbackUntilNanos = now + fallbackNanos;
@@ -155,7 +164,7 @@ final class RpcChannel {
             if (next.expiryNanos <= now) releasePayload(next);
             if (isReliable && inFlightBytes > 0 && inFlightBytes + next.bytes > RELIABLE_WINDOW_BYTES) break;
             if (next.sequence == 0) next.sequence = ++lastSequence;
-            RpcMessage message = message(next.sequence, next.body, isReliable);
+            RpcMessage message = message(next.sequence, next.bodyAt(now), isReliable);
             if (!isReliable
                     && (message.sizeBytes() > context.maxDatagramBytes()
                             || inFlightBytes + next.bytes > BEST_EFFORT_WINDOW_BYTES)) {
@@ -175,6 +184,17 @@ final class RpcChannel {
         if (!isReliable && !unacked.isEmpty()) due = Math.min(due, unacked.element().sentNanos + ACK_TIMEOUT_NANOS);
         // An early alarm is cheaper than rescheduling for every frame.
         if (due < alarm.atNanos() || alarm.atNanos() <= now) timers.set(alarm, due);
+    }
+
+    /** A stream is worth its handshake for a busy channel, because frames then share system calls. */
+    private void preferReliableIfBusy(ProtocolContext context) {
+        long now = context.nowNanos();
+        if (now - countedNanos < MIN_FALLBACK_NANOS && context.batchesReliable()) {
+            fallbackUntilNanos = Math.max(fallbackUntilNanos, now + MIN_FALLBACK_NANOS);
+            if (!isReliable) retransmitReliably();
+        }
+        countedSequence = lastSequence;
+        countedNanos = now;
     }
 
     /** Sends a bare ack, which also carries this node's session. */

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Request-response RPC between members. Requests between two members are delivered at most once and in order, and each
  * ends with exactly one {@link RpcStatus}. A request is never delivered to a process that started after it was sent.
+ * The receiver keeps no state for a request: whoever queues the {@link RequestReceived} events must bound them.
  */
 public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     /**
@@ -39,16 +40,6 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     /** An outgoing request that awaits its response. */
     private record OutgoingRequest(long command, String member, Alarm<TimerTask> timeout) {}
 
-    private record Key(String sender, Session session, long id) {}
-
-    /** An incoming request that the application has not responded to yet. */
-    private record IncomingRequest(Caller caller, int bytes, long deadlineNanos) {}
-
-    /** Who shares a limit for incoming requests: one member's requests to one handler. */
-    private record Caller(String sender, String handler) {}
-
-    private static final int INCOMING_OVERHEAD_BYTES = 2_048; // estimated memory of a request besides its payload
-    private static final int MAX_INCOMING_PER_CALLER = 4_096;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
     private static final long SWEEP_NANOS = 1_000_000_000;
     private static final int MAX_UNKNOWN_PEERS = 64;
@@ -58,23 +49,21 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private final Alarm<TimerTask> sweep = new Alarm<>((context, effects) -> sweep(context.nowNanos()));
     private final Map<String, RpcChannel> channels = new LinkedHashMap<>();
     private final Map<Long, OutgoingRequest> outgoing = new LinkedHashMap<>();
-    private final Map<Key, IncomingRequest> incoming = new LinkedHashMap<>();
+
     private final Set<String> handlers = new HashSet<>(); // only looked up, never iterated
     private final FairShare<String> queuedBytes = new FairShare<>();
-    private final FairShare<Caller> incomingBytes = new FairShare<>();
-    private final long capacityBytes; // for queued requests, and again for incoming ones
-    private final long minIncomingBytes;
+
+    private final long capacityBytes; // for queued requests
     private long lastRequestId;
     private long sessions;
 
     /**
      * Creates the protocol.
      *
-     * @param bufferBytes the most that may be queued for one peer, or pending from one caller; twice that for all
+     * @param bufferBytes the most that may be queued for one peer; twice that for all
      */
     public RpcProtocol(long bufferBytes) {
         capacityBytes = 2 * bufferBytes;
-        minIncomingBytes = bufferBytes / MAX_INCOMING_PER_CALLER; // so that one limit bounds both size and number
     }
 
     @Override
@@ -115,13 +104,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
 
     private void sweep(long nowNanos) {
         for (RpcChannel channel : channels.values()) channel.dropExpired(false, nowNanos);
-        incoming.values().removeIf(request -> {
-            if (request.deadlineNanos() > nowNanos) return false;
-            incomingBytes.remove(request.caller(), request.bytes());
-            return true;
-        });
-        boolean busy = !incoming.isEmpty() || !queuedBytes.isEmpty();
-        timers.set(sweep, busy ? nowNanos + SWEEP_NANOS : Long.MAX_VALUE);
+        timers.set(sweep, queuedBytes.isEmpty() ? Long.MAX_VALUE : nowNanos + SWEEP_NANOS);
     }
 
     private void scheduleSweep(long nowNanos) {
@@ -164,13 +147,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Body.Request body =
                 new Body.Request(id, request.handler(), request.key(), millis, request.depth(), request.payload());
         if (channel == null) {
-            onRequest(
-                    null,
-                    new Key(member.name(), new Session(member.generation(), 0), id),
-                    body,
-                    null,
-                    context,
-                    effects);
+            onRequest(null, body, null, context, effects);
+
             return;
         }
         enqueue(channel, body, request.payload().length, deadlineNanos, context, effects);
@@ -229,31 +207,30 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
 
     private void onRequest(
             @Nullable RpcChannel channel,
-            Key key,
             Body.Request request,
             @Nullable PeerIdentity identity,
             ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
-        Caller caller = new Caller(key.sender(), request.handler());
-        int bytes = (int) Math.max(minIncomingBytes, INCOMING_OVERHEAD_BYTES + request.payload().length);
-        RpcStatus rejection = null;
-        if (!handlers.contains(request.handler())) rejection = RpcStatus.NO_HANDLER;
-        else if (!incomingBytes.fits(caller, bytes, capacityBytes)) rejection = RpcStatus.BUSY;
+
         long deadlineNanos = context.nowNanos() + request.timeoutMillis() * 1_000_000L;
-        if (rejection != null) {
-            if (channel == null) complete(key.id(), rejection, NO_BYTES, effects);
+        if (!handlers.contains(request.handler())) {
+            if (channel == null) complete(request.id(), RpcStatus.NO_HANDLER, NO_BYTES, effects);
             else if (hasRoom(channel, NO_BYTES, 4 * capacityBytes)) // otherwise the caller does not read responses
-            enqueue(channel, new Body.Response(key.id(), rejection, NO_BYTES), 0, deadlineNanos, context, effects);
+            enqueue(
+                        channel,
+                        new Body.Response(request.id(), RpcStatus.NO_HANDLER, NO_BYTES),
+                        0,
+                        deadlineNanos,
+                        context,
+                        effects);
             return;
         }
-        incoming.put(key, new IncomingRequest(caller, bytes, deadlineNanos));
-        incomingBytes.add(caller, bytes);
-        scheduleSweep(context.nowNanos());
+        Session session = channel == null ? new Session(context.self().generation(), 0) : channel.peerSession;
         effects.add(new Effect.Publish<>(new RequestReceived(
-                key.sender(),
-                key.session().generation(),
-                key.session().number(),
-                key.id(),
+                channel == null ? context.self().name() : channel.peer,
+                session.generation(),
+                session.number(),
+                request.id(),
                 request.handler(),
                 request.key(),
                 request.depth(),
@@ -270,15 +247,12 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             List<Effect<RpcMessage>> effects) {
         checkPayload("response", payload);
         Session session = new Session(request.generation(), request.session());
-        IncomingRequest pending = incoming.remove(new Key(request.sender(), session, request.id()));
-        if (pending != null) incomingBytes.remove(pending.caller(), pending.bytes());
+
         if (context.nowNanos() >= request.deadlineNanos())
             throw new CommandRejectedException(
                     RejectionReason.EXPIRED,
                     "response is too late: the request from " + request.sender() + " has timed out");
-        if (pending == null)
-            throw new CommandRejectedException(
-                    RejectionReason.CONFLICT, "already responded to the request from " + request.sender());
+
         if (request.session() == 0) {
             complete(request.id(), status, payload, effects);
             return;
@@ -292,7 +266,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                     + " MiB are already queued for the caller";
             body = new Body.Response(request.id(), RpcStatus.FAILED, error.getBytes(UTF_8));
         }
-        enqueue(channel, body, body.payload().length, pending.deadlineNanos(), context, effects);
+        enqueue(channel, body, body.payload().length, request.deadlineNanos(), context, effects);
     }
 
     // ---- channels
@@ -371,14 +345,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             RpcChannel channel, RpcChannel.Received frame, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         switch (frame.message().body()) {
             case Body.Empty() -> {}
-            case Body.Request request ->
-                onRequest(
-                        channel,
-                        new Key(channel.peer, channel.peerSession, request.id()),
-                        request,
-                        frame.identity(),
-                        context,
-                        effects);
+            case Body.Request request -> onRequest(channel, request, frame.identity(), context, effects);
+
             case Body.Response(long id, RpcStatus status, byte[] payload) -> {
                 OutgoingRequest request = outgoing.get(id);
                 if (request != null && request.member().equals(channel.peer)) complete(id, status, payload, effects);

@@ -81,7 +81,8 @@ public final class Envelope {
     private final byte[] header = new byte[ENCRYPTED_HEADER_BYTES + 8];
     private final @Nullable SaltKey[] saltKeys; // direct-mapped cache of recent senders' keys, indexed by salt
     private @Nullable EncryptionKeys keys;
-    private @Nullable Cipher cipher;
+    // One for each direction, because a cipher expands its key whenever that changes.
+    private final @Nullable Cipher[] ciphers = new Cipher[2];
     private byte[] decrypted = new byte[0];
     private ByteBuffer decryptedView = ByteBuffer.wrap(decrypted);
     private ByteBuffer plaintextView = ByteBuffer.wrap(decrypted); // wraps the last packet's array, which drivers reuse
@@ -413,8 +414,9 @@ public final class Envelope {
     // Initializes the cipher. The JDK allocates an engine per packet, the only allocation on this path.
     private Cipher cipher(int mode, SecretKey key, ByteBuffer packet, int start, long boundTo)
             throws GeneralSecurityException {
-        Cipher gcm = cipher;
-        if (gcm == null) cipher = gcm = Cipher.getInstance("AES/GCM/NoPadding");
+        int direction = mode == Cipher.ENCRYPT_MODE ? 0 : 1;
+        Cipher gcm = ciphers[direction];
+        if (gcm == null) ciphers[direction] = gcm = Cipher.getInstance("AES/GCM/NoPadding");
         packet.get(start + COUNTER_OFFSET, nonce);
         gcm.init(mode, key, new GCMParameterSpec(TAG_BYTES * 8, nonce));
         gcm.updateAAD(clusterHash);

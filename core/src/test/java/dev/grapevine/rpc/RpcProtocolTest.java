@@ -83,6 +83,17 @@ class RpcProtocolTest {
     }
 
     @Test
+    void aRetransmittedRequestKeepsItsDeadline() {
+        addNodes(net, 2);
+        net.run(SECOND);
+        net.loss(1);
+        net.submit(0, request(1, "hello"));
+        net.run(SECOND);
+        assertThat(((RequestReceived) net.events().getFirst().event()).deadlineNanos())
+                .isBetween(5_900_000_000L, 6_100_000_000L);
+    }
+
+    @Test
     void aNodeCallsItselfWithoutAMessage() {
         startEchoNodes();
         assertThat(describe(net.submit(0, request(0, "me")))).isEqualTo("OK me");

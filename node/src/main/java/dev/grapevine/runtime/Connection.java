@@ -9,11 +9,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One non-blocking TCP connection, with its send buffer and half-close state. */
 final class Connection implements LoopHandler {
     private static final int READ_BATCH = 4;
+    private static final int MAX_BATCH_BYTES = 16 << 10; // the payload of a TLS record
     // Closing a socket with unread data sends a TCP reset, which can make the peer lose our last bytes. So after a
     // close we keep reading and discarding for this long (lingering close).
     private static final long LINGER_NANOS = 1_000_000_000;
@@ -26,6 +29,8 @@ final class Connection implements LoopHandler {
     private final ArrayDeque<ByteBuffer> sendBuffer = new ArrayDeque<>();
     private @Nullable SelectionKey key;
     private @Nullable TlsStream tls;
+    private final List<ByteBuffer> batch = new ArrayList<>(); // written during this pass of the loop
+    private int batchBytes;
     private long bufferedBytes;
     private long lastActivityNanos;
     private boolean connecting;
@@ -84,11 +89,37 @@ final class Connection implements LoopHandler {
         }
     }
 
+    /** The small writes of one pass of the loop share a system call and a TLS record, which cost more than their bytes. */
     void write(ByteBuffer bytes) {
         if (tls != null && closing) return; // the machine may not have heard of it yet
         if (closing || halfCloseRequested) throw new IllegalStateException("stream " + id + ": write after close");
-        if (tls != null) tls.write(bytes);
-        else writeRaw(bytes);
+        batchBytes += bytes.remaining();
+        if (batchBytes >= MAX_BATCH_BYTES && !isHandshaking()) {
+            batch.add(bytes);
+            writeBatch();
+        } else {
+            if (batch.isEmpty()) loop.writeLater(this);
+            batch.add(ByteBuffer.allocate(bytes.remaining()).put(bytes).flip());
+        }
+    }
+
+    private boolean isHandshaking() {
+        return tls != null && !tls.isSecured();
+    }
+
+    void writeBatch() {
+        if (batch.isEmpty() || isHandshaking()) return;
+        ByteBuffer[] parts = batch.toArray(ByteBuffer[]::new);
+        int sizeBytes = batchBytes;
+        batch.clear();
+        batchBytes = 0;
+        if (tls != null) tls.write(parts, sizeBytes);
+        else if (sizeBytes > loop.outgoing().capacity()) for (ByteBuffer part : parts) writeRaw(part);
+        else {
+            ByteBuffer joined = loop.outgoing().clear();
+            for (ByteBuffer part : parts) joined.put(part);
+            writeRaw(joined.flip());
+        }
     }
 
     void writeRaw(ByteBuffer bytes) {
@@ -107,13 +138,13 @@ final class Connection implements LoopHandler {
     }
 
     void end() {
-        if (tls != null) tls.flush();
+        writeBatch();
         halfCloseRequested = true;
-        if (!connecting && sendBuffer.isEmpty()) shutOutput();
+        if (!connecting && sendBuffer.isEmpty() && channel.isOpen()) shutOutput();
     }
 
     void close() {
-        if (tls != null) tls.flush();
+        writeBatch();
         if (!isOpen()) return;
         closing = true;
         if (connecting || sendBuffer.isEmpty()) finishClose();
@@ -276,6 +307,7 @@ final class Connection implements LoopHandler {
     /** Closes the socket without notifying the machine, which has stopped. */
     void abandon() {
         detached = true;
+        writeBatch();
         discard();
     }
 
@@ -285,7 +317,7 @@ final class Connection implements LoopHandler {
         loop.defer(() -> {
             drainedReported = false;
             // If more was written meanwhile, a later call reports it.
-            if (!detached && !closing && !halfCloseRequested && sendBuffer.isEmpty())
+            if (!detached && !closing && !halfCloseRequested && sendBuffer.isEmpty() && batch.isEmpty())
                 transport.runner().deliver(new Input.StreamDrained(id));
         });
     }

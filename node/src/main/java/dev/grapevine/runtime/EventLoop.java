@@ -39,6 +39,8 @@ public final class EventLoop implements AutoCloseable {
 
     private static final long READ_BUDGET_NANOS = 20_000_000; // per pass, so that timers are not starved
     private static final long TICK_BUDGET_NANOS = 10_000_000; // per pass, so that sockets are not starved
+    private static final long POLL_NANOS = 100_000; // how long a busy loop polls before it sleeps
+    private static final long BUSY_NANOS = 500_000; // it is busy if its last wait was shorter, including the wakeup
     private static final int MAX_PASSES_WITHOUT_TICKS = 8; // while sockets have unread data
 
     private final String name;
@@ -46,11 +48,13 @@ public final class EventLoop implements AutoCloseable {
     private final Selector selector;
     private final Thread thread;
     private final ByteBuffer received = ByteBuffer.allocate(DriverSettings.MAX_READ_BYTES);
+    private final ByteBuffer outgoing = ByteBuffer.allocateDirect(DriverSettings.MAX_READ_BYTES);
     private final Effects effects = new Effects();
     private final NetAddresses addresses = new NetAddresses();
     private final DeadlineHeap<LoopHandler> deadlines = new DeadlineHeap<>();
     private final Set<SocketDriver> drivers = new LinkedHashSet<>();
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
+    private final ArrayDeque<Connection> unwritten = new ArrayDeque<>();
     private final ArrayDeque<SelectionKey> ready = new ArrayDeque<>();
     private final List<SocketDriver> closing = new ArrayList<>();
     private final ConcurrentLinkedQueue<Runnable> inbox = new ConcurrentLinkedQueue<>();
@@ -66,6 +70,8 @@ public final class EventLoop implements AutoCloseable {
     private long enteredNanos;
     private long passStartNanos;
     private boolean woken;
+    private boolean isBusy;
+
     private long wokenNanos;
     private long totalPauseNanos;
 
@@ -195,6 +201,11 @@ public final class EventLoop implements AutoCloseable {
         closing.add(driver); // the port is free only after the selector has dropped the cancelled keys
     }
 
+    /** Writes the batch of a connection before the end of this pass. */
+    void writeLater(Connection connection) {
+        unwritten.add(connection);
+    }
+
     void defer(Runnable task) {
         deferred.add(task);
     }
@@ -232,6 +243,10 @@ public final class EventLoop implements AutoCloseable {
 
     ByteBuffer received() {
         return received;
+    }
+
+    ByteBuffer outgoing() {
+        return outgoing;
     }
 
     NetAddresses addresses() {
@@ -273,13 +288,21 @@ public final class EventLoop implements AutoCloseable {
     private void pass() throws IOException {
         select();
         read();
-        for (int i = deferred.size(); i > 0; i--) deferred.remove().run();
+        runDeferred();
+
         runTasks(nowNanos() + READ_BUDGET_NANOS);
         // After a long pass, read the sockets again first: they may hold acks that cancel timeouts which are now due.
         boolean isLate = nowNanos() - wokenNanos > pauseNanos;
-        if ((socketsHaveMore || isLate) && ++passesWithoutTicks < MAX_PASSES_WITHOUT_TICKS) return;
-        passesWithoutTicks = 0;
-        tick();
+        if (!(socketsHaveMore || isLate) || ++passesWithoutTicks >= MAX_PASSES_WITHOUT_TICKS) {
+            passesWithoutTicks = 0;
+            tick();
+        }
+        for (Connection connection; (connection = unwritten.poll()) != null; ) connection.writeBatch();
+        runDeferred(); // what the writes have to report, which would otherwise take another select
+    }
+
+    private void runDeferred() {
+        for (int i = deferred.size(); i > 0; i--) deferred.remove().run();
     }
 
     private void select() throws IOException {
@@ -287,14 +310,29 @@ public final class EventLoop implements AutoCloseable {
         socketsHaveMore = false;
         wakeNanos = deadlines.nextDeadlineNanos();
         enteredNanos = nowNanos();
-        asleep.set(true); // before the inbox is checked, so that a concurrent submit wakes the selector
+        if (isBusy) poll();
+        if (!woken) sleep();
+        if (!woken) onWoken();
+        isBusy = wokenNanos - enteredNanos < BUSY_NANOS;
+        detectPauses();
+        reportClosed();
+    }
+
+    /** Looks for work for a moment without sleeping, which saves this thread's wakeup and a system call of the other's. */
+    private void poll() throws IOException {
+        while (!woken && waitMillis() != 0 && nowNanos() - enteredNanos < POLL_NANOS && AdaptiveYield.once())
+            if (inbox.isEmpty()) selector.selectNow(this::onReady);
+    }
+
+    private void sleep() throws IOException {
         long waitMillis = waitMillis();
+        if (waitMillis != 0) {
+            asleep.set(true); // before the inbox is checked again, so that a concurrent submit wakes the selector
+            waitMillis = waitMillis();
+        }
         if (waitMillis == 0) selector.selectNow(this::onReady);
         else if (waitMillis < 0) selector.select(this::onReady);
         else selector.select(this::onReady, waitMillis);
-        if (!woken) onWoken();
-        detectPauses();
-        reportClosed();
     }
 
     private void reportClosed() {
@@ -304,7 +342,10 @@ public final class EventLoop implements AutoCloseable {
 
     /** Returns the select timeout: zero for a non-blocking select, negative for none. */
     private long waitMillis() {
-        if (!ready.isEmpty() || !deferred.isEmpty() || !closing.isEmpty() || !inbox.isEmpty()) return 0;
+        if (!open) return 0; // polling may have consumed the wakeup of close()
+
+        if (!ready.isEmpty() || !deferred.isEmpty() || !unwritten.isEmpty() || !closing.isEmpty() || !inbox.isEmpty())
+            return 0;
         if (wakeNanos == Long.MAX_VALUE) return -1;
         long nanos = wakeNanos - enteredNanos;
         return nanos <= 0 ? 0 : (nanos + 999_999) / 1_000_000; // rounded up, or the loop would spin before a deadline

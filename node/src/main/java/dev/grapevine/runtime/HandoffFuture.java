@@ -57,6 +57,7 @@ final class HandoffFuture<T> extends CompletableFuture<T> {
     private boolean beginWait() {
         if (isDone() || !isAwaited.compareAndSet(false, true)) return false;
         handle((result, error) -> handoff.complete(NOTHING)); // for every other way to complete
+        AdaptiveYield.briefly(handoff::isDone);
         return true;
     }
 

@@ -5,8 +5,6 @@ import dev.grapevine.core.Input;
 import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -25,7 +23,6 @@ final class TlsStream {
     /** The JDK accepts records of twice the standard's size. */
     static final int MAX_RECORD_BYTES = 34 << 10;
 
-    private static final int RECORD_PAYLOAD_BYTES = 16 << 10;
     private static final int HANDSHAKE_RECORD = 22; // RFC 8446, section 5.1
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -42,8 +39,7 @@ final class TlsStream {
     private final long id;
     private final Address remote;
     private final Buffers buffers;
-    private final List<ByteBuffer> unsent = new ArrayList<>();
-    private int unsentBytes;
+
     private ByteBuffer partialRecord = EMPTY;
     private @Nullable TlsHandshake handshake; // belongs to the running step
     private @Nullable SSLEngine engine; // once the handshake is complete
@@ -72,6 +68,10 @@ final class TlsStream {
                 Thread.ofPlatform().daemon().name("grapevine-tls-", 0).factory());
         threads.allowCoreThreadTimeOut(true);
         return threads;
+    }
+
+    boolean isSecured() {
+        return engine != null;
     }
 
     boolean isBusy() {
@@ -129,7 +129,8 @@ final class TlsStream {
         if (isDialed() && !settings.isTransparent())
             TlsCredentials.checkClientUsage(secured.getSession().getPeerCertificates()[0]);
         engine = secured;
-        flush();
+        writeHandshakeRecords();
+        connection.writeBatch();
         if (!settings.isTransparent())
             runner.deliver(new Input.StreamSecured(
                     id,
@@ -165,7 +166,7 @@ final class TlsStream {
                 // Session tickets and key updates.
                 while (engine.getHandshakeStatus() == HandshakeStatus.NEED_TASK)
                     engine.getDelegatedTask().run();
-                if (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) flush();
+                if (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) writeHandshakeRecords();
             }
         } catch (SSLException e) {
             fail(e);
@@ -175,24 +176,13 @@ final class TlsStream {
         if (engine.isInboundDone()) connection.close();
     }
 
-    /** The small writes of one pass of the loop share a record and a system call, which cost more than their bytes. */
-    void write(ByteBuffer plain) {
-        unsentBytes += plain.remaining();
-        if (engine != null && unsentBytes >= RECORD_PAYLOAD_BYTES) {
-            unsent.add(plain);
-            flush();
-        } else {
-            if (unsent.isEmpty()) runner.loop().defer(this::flush);
-            unsent.add(copy(plain));
-        }
+    private void writeHandshakeRecords() {
+        write(new ByteBuffer[0], 0);
     }
 
-    void flush() {
+    void write(ByteBuffer[] plain, int sizeBytes) {
         if (engine == null || hasFailed || !connection.isOpen()) return;
-        ByteBuffer[] plain = unsent.toArray(ByteBuffer[]::new);
-        int remaining = unsentBytes;
-        unsent.clear();
-        unsentBytes = 0;
+        int remaining = sizeBytes;
         ByteBuffer records = buffers.encrypted.clear();
         try {
             while (remaining > 0 || engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {

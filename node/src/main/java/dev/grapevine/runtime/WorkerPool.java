@@ -134,6 +134,7 @@ public final class WorkerPool implements Executor {
     private boolean awaitAppointment() {
         Thread self = Thread.currentThread();
         long expiryNanos = System.nanoTime() + KEEP_ALIVE_NANOS;
+        AdaptiveYield.briefly(() -> self.equals(spare));
         while (!self.equals(spare)) {
             long remainingNanos = expiryNanos - System.nanoTime();
             if (remainingNanos <= 0) {

@@ -212,4 +212,16 @@ class RpcOverloadTest {
         assertThat(response.join().member()).isEqualTo("node-2");
         cluster.eventually("the key moves", TIMEOUT, () -> next.owns(key));
     }
+
+    @Test
+    void onlyABusyChannelUsesTcp() {
+        method(2).onRequest(request -> request.respond(""));
+        LongSupplier tcpBytes = () -> cluster.node(0).metrics().getOrDefault("tcp_bytes_out", 0L);
+        long before = tcpBytes.getAsLong();
+        offer(200, 1, i -> plain(0));
+        assertThat(tcpBytes.getAsLong()).isEqualTo(before);
+        offer(500, 1, i -> plain(0));
+        assertThat(tcpBytes.getAsLong()).isGreaterThan(before + 10_000);
+        assertThat(outcomes).containsOnlyKeys("OK");
+    }
 }

@@ -331,9 +331,9 @@ public final class Transport {
         return context.capacityBytes(context.basePacketBytes()) - MESSAGE_HEADER_BYTES;
     }
 
-    /** Returns whether the driver batches reliable messages, as it does into TLS records, and each member can have a connection. */
+    /** Returns whether each member can have a connection, whose writes the driver batches. */
     public boolean batchesReliable(int members) {
-        return context.settings.dialsTls() && members <= ConnectionPool.MAX_OPENED;
+        return members <= ConnectionPool.MAX_OPENED;
     }
 
     // ---- paths

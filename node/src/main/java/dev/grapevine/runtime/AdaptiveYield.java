@@ -1,0 +1,36 @@
+package dev.grapevine.runtime;
+
+import java.util.function.BooleanSupplier;
+
+/**
+ * Yields the CPU before a wait that is likely to be short. Putting a thread to sleep and waking it costs more than a small
+ * request does, most of all in a virtual machine whose core has gone idle. But a yield to a thread that computes loses a whole
+ * time slice, so after a slow one the process does without for a while. RocksDB's write threads wait in a similar way.
+ */
+final class AdaptiveYield {
+    private static final int MAX_YIELDS = 8;
+    private static final long SLOW_NANOS = 1_000_000;
+    private static final int BACKOFF_FACTOR = 10; // so that slow yields take a tenth of the time at most
+    private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
+
+    private static volatile long backoffUntilNanos = System.nanoTime();
+
+    private AdaptiveYield() {}
+
+    /** Lets other threads run. Returns false if the caller had better block. */
+    @SuppressWarnings("ThreadPriorityCheck") // only speed depends on it
+    static boolean once() {
+        long before = System.nanoTime();
+        if (before - backoffUntilNanos < 0 || Thread.currentThread().isVirtual()) return false;
+        Thread.yield();
+        long after = System.nanoTime();
+        if (after - before < SLOW_NANOS) return true;
+        backoffUntilNanos = after + Math.min(BACKOFF_FACTOR * (after - before), MAX_BACKOFF_NANOS);
+        return false;
+    }
+
+    /** Yields a few times, or until the condition holds. */
+    static void briefly(BooleanSupplier condition) {
+        for (int i = 0; i < MAX_YIELDS && !condition.getAsBoolean(); i++) if (!once()) return;
+    }
+}
