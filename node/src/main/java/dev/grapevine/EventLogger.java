@@ -143,12 +143,16 @@ final class EventLogger {
                         Level.WARN,
                         "lost messages " + lost.first() + " to " + lost.last() + " from "
                                 + lost.publisher().origin() + " on topic "
-                                + lost.publisher().topic());
+                                + lost.topic());
+            case TopicEvent.LostOnUnknownTopics lost ->
+                write(
+                        Level.WARN,
+                        "lost " + lost.count() + " messages from "
+                                + lost.publisher().origin() + " on unknown topics");
             case TopicEvent.CutOff cutOff ->
                 write(
                         Level.WARN,
-                        "the member at " + cutOff.member() + " is too slow for topic "
-                                + cutOff.publisher().topic() + "; "
+                        "the member at " + cutOff.member() + " is too slow for its topics; "
                                 + cutOff.publisher().origin() + " no longer waits for it, so it may lose messages");
             case StateEvent.ValueLost value -> {
                 LostValue lost = LostValue.of(value);

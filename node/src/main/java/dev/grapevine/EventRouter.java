@@ -43,6 +43,7 @@ final class EventRouter implements MachineObserver {
         this.logger = logger;
         this.version = machine.membership().version();
         this.live = machine.membership().liveMembers();
+        this.generation = machine.membership().self().generation();
     }
 
     /**

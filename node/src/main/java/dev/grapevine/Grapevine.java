@@ -27,7 +27,6 @@ import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.SyncCommand;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.topic.PublisherId;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.EncryptionKeys;
@@ -87,7 +86,7 @@ public final class Grapevine implements AutoCloseable {
     private final EventRouter router;
     private final NodeResources resources;
     private final ListenerRegistry listeners;
-    private final TopicRegistry topics;
+    private final PublishBuffer topics;
     private final OpenTopics openTopics = new OpenTopics();
     private final ReplicatedState state;
     private final Rpc rpc;
@@ -134,7 +133,7 @@ public final class Grapevine implements AutoCloseable {
         this.rings = new RingRegistry(name, driver, resources.store());
         RpcDispatcher handlers =
                 new RpcDispatcher(driver, rings, machine.settings().protocols().bufferBytes());
-        this.topics = new TopicRegistry(
+        this.topics = new PublishBuffer(
                 name, driver, router, machine.settings().protocols().bufferBytes());
         this.gracefulLeave = new GracefulLeave(
                 name, driver, listeners, () -> rings.handOff().thenRun(topics::beforeDrain), config.drainTimeout);
@@ -517,10 +516,10 @@ public final class Grapevine implements AutoCloseable {
         Objects.requireNonNull(options, "options must not be null");
         CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", name, decodingFailures);
         if (!openTopics.isOpen(name)) {
-            OpenTopics.checkName(name);
+            TopicId.checkName(name);
             RejectedException.throwIfClosed(driver, "open topic " + name);
         }
-        return new Topic<>(listeners, topics, openTopics.open(name, options), options, checked);
+        return new Topic<>(driver, listeners, topics, openTopics.open(name, options), checked);
     }
 
     /**
@@ -529,9 +528,9 @@ public final class Grapevine implements AutoCloseable {
      */
     public <T> Subscription onMessage(String topic, Codec<T> codec, Consumer<? super Topic.Message<T>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        PublisherId id = OpenTopics.idOf(topic, TopicOptions.DEFAULT);
+        TopicId id = new TopicId(topic, TopicOptions.DEFAULT);
         CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", topic, decodingFailures);
-        return new Topic<>(listeners, topics, id, TopicOptions.DEFAULT, checked).onMessage(listener);
+        return new Topic<>(driver, listeners, topics, id, checked).onMessage(listener);
     }
 
     /**

@@ -5,10 +5,12 @@ import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.RuntimeEvent.EventsLost;
 import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -43,9 +45,12 @@ final class ListenerRegistry {
     private final String node;
     private final long maxQueueBytes;
     private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
+    private final SubscribedTopics subscribedTopics = new SubscribedTopics();
+    private final AtomicLong lastSubscriberId = new AtomicLong();
     // The rest is guarded by this.
     private final List<Event> startupEvents = new ArrayList<>(); // replayed to listeners that are added before open()
     private @Nullable Driver driver; // null until open()
+    private final Map<String, List<Subscriber>> byTopic = new LinkedHashMap<>(); // those that are not in subscribers
     private long queued;
     private long dropped;
     private long nextLogNanos = Long.MIN_VALUE;
@@ -63,7 +68,7 @@ final class ListenerRegistry {
      * @param filter runs on the event loop, so it must not call application code
      */
     Subscription add(String description, Predicate<Event> filter, Consumer<? super Event> listener) {
-        return add(description, filter, new ListenerQueue(listener, null, maxQueueBytes), event -> {});
+        return add(new Subscriber(description, filter, new ListenerQueue(listener, null, maxQueueBytes), event -> {}));
     }
 
     /** Adds a listener for events of one type; {@code onLost} gets the number of dropped ones, in their place. */
@@ -75,9 +80,62 @@ final class ListenerRegistry {
         });
     }
 
-    /** Adds a listener with a queue of its own kind; {@code onDrop} gets each dropped event, on the event loop. */
-    Subscription add(String description, Predicate<Event> filter, Queue queue, Consumer<Event> onDrop) {
-        return add(new Subscriber(description, filter, queue, onDrop));
+    /** Adds a listener for the messages of a topic. Those that do not fit its queue are published as a loss. */
+    Subscription addSubscriber(TopicId topic, SubscriberQueue.Receiver receiver, Driver driver) {
+        Queue queue =
+                new SubscriberQueue(lastSubscriberId.incrementAndGet(), topic.name(), receiver, driver, maxQueueBytes);
+        return add(
+                topic,
+                new Subscriber(
+                        "topic " + topic.name(), event -> event instanceof TopicEvent.Delivered, queue, event -> {
+                            if (event instanceof TopicEvent.Delivered run)
+                                publish(new Topic.Skipped(
+                                        run.publisher(), topic.name(), run.firstSequence(), run.lastSequence()));
+                        }));
+    }
+
+    /** Adds a listener for the losses that may concern a topic. */
+    Subscription addLossListener(TopicId topic, Coalescing<Event> coalescing, Consumer<Event> listener) {
+        Predicate<Event> isLoss = event -> !(event instanceof TopicEvent.Delivered) && concerns(event, topic.name());
+        return add(
+                topic,
+                new Subscriber("losses", isLoss, new ListenerQueue(listener, coalescing, maxQueueBytes), event -> {}));
+    }
+
+    private Subscription add(TopicId topic, Subscriber subscriber) {
+        String name = topic.name();
+        subscribedTopics.add(name);
+        synchronized (this) {
+            byTopic.computeIfAbsent(name, absent -> new ArrayList<>(1)).add(subscriber);
+            for (Event event : List.copyOf(startupEvents)) if (concerns(event, name)) offer(subscriber, event);
+            if (driver != null) subscriber.queue().open(driver.listenerExecutor());
+        }
+
+        return () -> {
+            if (remove(name, subscriber)) subscribedTopics.remove(name);
+            subscriber.queue().close();
+        };
+    }
+
+    private synchronized boolean remove(String topic, Subscriber subscriber) {
+        List<Subscriber> all = byTopic.get(topic);
+        if (all == null || !all.remove(subscriber)) return false;
+        if (all.isEmpty()) byTopic.remove(topic);
+        return true;
+    }
+
+    private static boolean concerns(Event event, String topic) {
+        return topic.equals(topicOf(event)) || concernsAllTopics(event);
+    }
+
+    private static @Nullable String topicOf(Event event) {
+        if (event instanceof TopicEvent.Delivered run) return run.topic();
+        if (event instanceof TopicEvent.Lost lost) return lost.topic();
+        return event instanceof Topic.Skipped skipped ? skipped.topic() : null;
+    }
+
+    private static boolean concernsAllTopics(Event event) {
+        return event instanceof TopicEvent.Missed || event instanceof TopicEvent.LostOnUnknownTopics;
     }
 
     /** Adds a listener that loses nothing: if it falls behind, events with the same key are merged. */
@@ -105,13 +163,23 @@ final class ListenerRegistry {
     synchronized void open(Driver driver) {
         this.driver = driver;
         startupEvents.clear();
+        subscribedTopics.open(driver);
         for (Subscriber subscriber : subscribers) subscriber.queue().open(driver.listenerExecutor());
+        for (List<Subscriber> all : byTopic.values())
+            for (Subscriber subscriber : all) subscriber.queue().open(driver.listenerExecutor());
     }
 
     /** Queues an event for the listeners that want it. Never blocks or calls a listener. */
     synchronized void publish(Event event) {
         if (driver == null && startupEvents.size() < MAX_STARTUP_EVENTS) startupEvents.add(event);
         for (Subscriber subscriber : subscribers) offer(subscriber, event);
+        String topic = topicOf(event);
+        if (topic != null) offer(byTopic.getOrDefault(topic, List.of()), event);
+        else if (concernsAllTopics(event)) for (List<Subscriber> all : byTopic.values()) offer(all, event);
+    }
+
+    private void offer(List<Subscriber> all, Event event) {
+        for (Subscriber subscriber : all) offer(subscriber, event);
     }
 
     private void offer(Subscriber subscriber, Event event) {

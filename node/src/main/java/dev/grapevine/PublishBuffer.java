@@ -2,205 +2,284 @@ package dev.grapevine;
 
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.topic.Messages;
-import dev.grapevine.topic.PublisherId;
-import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicCommand.Published;
 import dev.grapevine.topic.TopicMessage;
-import dev.grapevine.transfer.Content;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Collects what is published on one topic into batches, on the callers' threads. It never waits in order to batch: the
+ * Numbers what a node publishes and collects it into batches, on the callers' threads. It never waits in order to batch: the
  * first message wakes the event loop, and those that follow until the loop takes it travel with it.
  *
- * <p>With each batch the machine grants credit. Messages within it are numbered and accepted here, and the machine sends
- * them at once. Without credit a message waits until flow control admits its batch. Thread-safe.
+ * <p>With each batch the machine grants credit, which all topics with the same options share. Messages within it are accepted
+ * here, and the machine sends them at once. The others wait, each topic on its own, until flow control admits them. Thread-safe.
  */
 final class PublishBuffer {
-    private static final int LENGTH_BYTES = 3; // so that empty messages use up credit too
-    private static final int WAITING_OVERHEAD_BYTES = 128; // estimated memory of a waiting message's future
+    static final byte[] NO_BYTES = {};
 
-    /** A batch on its way to the machine. */
-    private static final class Pending {
-        final long firstSequence; // 0 unless it is on credit
-        final CompletableFuture<Published> published;
-        final List<CompletableFuture<Topic.Publication>> waiters = new ArrayList<>(0);
-        final @Nullable Content large;
+    private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
+    private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
+    private static final int WAITING_OVERHEAD_BYTES = 128; // estimated memory of a waiting message's future
+    private static final int BATCH_OVERHEAD_BYTES = 512; // and of its batch and command
+    private static final int BUFFER_BYTES_PER_TOPIC = 2_048;
+    private static final long SWEEP_SECONDS = 60;
+
+    /** The credit of the topics with the same options. */
+    private static final class Credit {
+        long bytes;
+        long usedBytes; // by the batches that the machine has not completed
+        long generation; // of the node, with which it ends
+        Set<Long> paused = Set.of();
 
         @Nullable
-        Messages messages; // null while it is open
-
-        long bytes;
-        boolean isSubmitted;
-
-        Pending(long firstSequence, @Nullable Messages messages, @Nullable Content large, Driver driver) {
-            this.firstSequence = firstSequence;
-            this.messages = messages;
-            this.large = large;
-            this.published = driver.promise();
-        }
-
-        boolean isOnCredit() {
-            return firstSequence != 0;
-        }
+        PendingBatch open;
     }
 
-    private final PublisherId topic;
-    private final TopicRegistry registry;
+    private final String node;
     private final Driver driver;
+    private final EventRouter router;
+    private final long bufferBytes;
 
     // The rest is guarded by this.
-    private @Nullable Pending open; // the newest batch, while it can grow
-    private Messages.@Nullable Builder builder; // of that batch
-    private long creditBytes;
-    private long creditGeneration;
-    private long nextSequence; // valid while there is credit
-    private long onCreditBytes; // of the batches that the machine has not completed
+    private final Map<TopicOptions, Credit> credits = new LinkedHashMap<>();
+    private Map<TopicId, TopicOutbox> topics = new LinkedHashMap<>();
+    private int addedTopics; // since the last sweep
+    private boolean isSweepScheduled;
+    private byte[] spare = NO_BYTES;
     private long waitingBytes;
-    private boolean isRetired;
+    private long nextLogNanos = Long.MIN_VALUE;
+    private boolean isLeaving;
 
-    /** @param topic only its name, guarantee and retention are used */
-    PublishBuffer(PublisherId topic, TopicRegistry registry, Driver driver) {
-        this.topic = topic;
-        this.registry = registry;
+    /** @param bufferBytes the limit of one topic's waiting messages */
+    PublishBuffer(String node, Driver driver, EventRouter router, long bufferBytes) {
+        this.node = node;
         this.driver = driver;
+        this.router = router;
+        this.bufferBytes = bufferBytes;
     }
 
-    /** See {@link Topic#publish}. Returns null if this buffer is {@linkplain #retireIfIdle retired}. */
-    @Nullable
-    CompletableFuture<Topic.Publication> publish(byte[] message) {
-        Pending large = message.length > TopicMessage.MAX_BYTES ? largeBatch(message) : null;
-        CompletableFuture<Topic.Publication> result = driver.promise();
-        long bytes = (long) message.length + LENGTH_BYTES;
+    /** Returns the outbox of a topic. Whoever keeps it continues the topic's numbering even after a {@link #sweep}. */
+    synchronized TopicOutbox outbox(TopicId id) {
+        TopicOutbox known = topics.get(id);
+        return known != null ? known : register(new TopicOutbox(id));
+    }
+
+    /** See {@link Topic#publish}. */
+    CompletableFuture<Topic.Publication> publish(TopicOutbox outbox, byte[] message) {
+        if (message.length > TopicMessage.MAX_BYTES)
+            return reject(
+                    outbox,
+                    RejectionReason.TOO_LARGE,
+                    "a message has at most " + TopicMessage.MAX_BYTES + " bytes: " + message.length);
+        Topic.Publication accepted;
         synchronized (this) {
-            if (isRetired) return null;
-            Pending batch;
-            if (bytes <= creditBytes && creditGeneration == registry.generation() && registry.acceptsMessages()) {
-                batch = append(message, nextSequence);
-                creditBytes -= bytes;
-                onCreditBytes += bytes;
-                result.complete(new Topic.Publication(topic, nextSequence++, batch.published, driver));
-            } else {
-                bytes += WAITING_OVERHEAD_BYTES;
-                if (!registry.reserve(topic.topic(), waitingBytes, bytes)) {
-                    result.completeExceptionally(new RejectedException(
-                            RejectionReason.OVERLOADED,
-                            "cannot publish to " + topic.topic()
-                                    + ": the publish queue is full (" + waitingBytes
-                                    + " bytes on this topic); wait until earlier messages are accepted"));
-                    return result;
-                }
-                batch = large == null ? append(message, 0) : large;
-                if (large != null) closeAndSubmitOpen();
-                creditBytes = 0;
-                waitingBytes += bytes;
-                batch.waiters.add(result);
-            }
-            batch.bytes += bytes;
-            // Behind a batch that waits for flow control, it could only wait too, so it stays here and grows.
-            if (batch.isOnCredit() || waitingBytes == batch.bytes || large != null) submit(batch);
+            TopicOutbox topic = outbox.isRegistered ? outbox : register(outbox);
+            topic.isRecentlyUsed = true;
+            long generation = router.generation();
+            if (topic.generation != generation && topic.run == null && topic.waitingBytes == 0) topic.nextSequence = 1;
+            topic.generation = generation;
+            Credit credit = credit(topic.id.options());
+            if (!covers(credit, topic, message)) return enqueue(credit, topic, message);
+            accepted = accept(credit, topic, message);
         }
+        CompletableFuture<Topic.Publication> result = driver.promise();
+        result.complete(accepted);
         return result;
     }
 
-    // Copies and hashes outside the lock, which the event loop needs.
-    private Pending largeBatch(byte[] message) {
-        byte[] copy = message.clone();
-        return new Pending(0, Messages.of(copy), Content.of(copy), driver);
+    private Credit credit(TopicOptions options) {
+        return credits.computeIfAbsent(options, absent -> new Credit());
     }
 
-    private Pending append(byte[] message, long sequence) {
-        if (open != null && builder != null && open.isOnCredit() == (sequence != 0) && builder.add(message))
-            return open;
-        closeAndSubmitOpen();
-        builder = new Messages.Builder(message, registry.takeSpare());
-        open = new Pending(sequence, null, null, driver);
-        return open;
+    private boolean covers(Credit credit, TopicOutbox topic, byte[] message) {
+        if (topic.waitingBytes > 0 || credit.usedBytes + PendingBatch.sizeOf(topic, message) > credit.bytes)
+            return false;
+        if (credit.generation != topic.generation || !credit.paused.isEmpty() && credit.paused.contains(topic.hash))
+            return false;
+        // In these cases the machine rejects the message and says why.
+        return !isLeaving && !driver.closed().isDone() && !router.health().hasNameConflict();
     }
 
-    private void closeAndSubmitOpen() {
-        Pending batch = open;
-        if (batch == null) return;
-        close(batch);
+    private Topic.Publication accept(Credit credit, TopicOutbox topic, byte[] message) {
+        int bytes = PendingBatch.sizeOf(topic, message);
+        PendingBatch batch = credit.open;
+        if (batch == null || !batch.hasRoom(bytes)) {
+            closeAndSubmit(batch);
+            credit.open = batch = new PendingBatch(topic, true, takeSpare(), driver);
+        }
+        Topic.Publication publication = new Topic.Publication(topic.id, topic.nextSequence, batch.published, driver);
+        batch.add(topic, message);
+        batch.reservedBytes += bytes;
+        credit.usedBytes += bytes;
         submit(batch);
+        return publication;
     }
 
-    /** Hands every message so far to the machine, ahead of any later command. */
-    synchronized void flush() {
-        if (open != null) submit(open);
+    private CompletableFuture<Topic.Publication> enqueue(Credit credit, TopicOutbox topic, byte[] message) {
+        int bytes = PendingBatch.sizeOf(topic, message);
+        long memoryBytes = (long) bytes + WAITING_OVERHEAD_BYTES + (topic.waiting == null ? BATCH_OVERHEAD_BYTES : 0);
+        // A topic may hold as much of two buffers as is still free, so that stalled topics leave room for the others.
+        long freeBytes = 2 * bufferBytes - waitingBytes;
+        if (topic.waitingBytes == 0 ? freeBytes <= 0 : topic.waitingBytes + memoryBytes > freeBytes)
+            return rejectOverload(topic);
+        PendingBatch batch = topic.waiting;
+        if (batch == null || !batch.hasRoom(bytes)) {
+            if (topic.run != null) closeAndSubmit(batch == null ? credit.open : batch);
+            topic.waiting = batch = new PendingBatch(topic, false, batch == null ? NO_BYTES : takeSpare(), driver);
+        }
+        CompletableFuture<Topic.Publication> result = driver.promise();
+        batch.add(topic, message);
+        batch.waiters.add(result);
+        batch.reservedBytes += memoryBytes;
+        topic.waitingBytes += memoryBytes;
+        waitingBytes += memoryBytes;
+        submitIfFirst(topic);
+        return result;
     }
 
-    private void submit(Pending batch) {
+    private CompletableFuture<Topic.Publication> rejectOverload(TopicOutbox topic) {
+        if (driver.nowNanos() >= nextLogNanos) {
+            nextLogNanos = driver.nowNanos() + LOG_INTERVAL_NANOS;
+            driver.executor() // an appender may block
+                    .execute(() -> LOG.warn(
+                            "{}: rejecting messages on topic {}: the publish queue is full", node, topic.id.name()));
+        }
+        return reject(
+                topic,
+                RejectionReason.OVERLOADED,
+                "the publish queue is full (" + topic.waitingBytes
+                        + " bytes on this topic); wait until earlier messages are accepted");
+    }
+
+    private CompletableFuture<Topic.Publication> reject(TopicOutbox topic, RejectionReason reason, String why) {
+        return driver.failed(new RejectedException(reason, "cannot publish to " + topic.id.name() + ": " + why));
+    }
+
+    // ---- batches
+
+    private byte[] takeSpare() {
+        byte[] taken = spare;
+        spare = NO_BYTES;
+        return taken;
+    }
+
+    /** Ends the batches that a topic's next message could join. */
+    synchronized void flush(String name) {
+        credits.forEach((options, credit) -> {
+            closeAndSubmit(credit.open);
+            TopicOutbox topic = topics.get(new TopicId(name, options));
+            if (topic != null) closeAndSubmit(topic.waiting);
+        });
+    }
+
+    /** Hands all messages to the machine, so that the drain that follows includes them. */
+    synchronized void beforeDrain() {
+        isLeaving = true;
+        for (TopicOutbox topic : topics.values()) closeAndSubmit(topic.waiting);
+    }
+
+    // Behind a batch that waits for flow control, another could only wait too, so it stays here and grows.
+    private void submitIfFirst(TopicOutbox topic) {
+        if (topic.waiting != null && topic.waiting.reservedBytes == topic.waitingBytes) submit(topic.waiting);
+    }
+
+    private void closeAndSubmit(@Nullable PendingBatch batch) {
+        if (batch != null) submit(close(batch));
+    }
+
+    private void submit(PendingBatch batch) {
         if (batch.isSubmitted) return;
         batch.isSubmitted = true;
-        driver.submit(() -> command(batch), outcome -> onDone(batch, outcome));
+        driver.submit(() -> close(batch).command(), outcome -> onDone(batch, outcome));
     }
 
-    private TopicCommand command(Pending batch) {
-        Messages messages = close(batch);
-        return new TopicCommand.Publish(
-                topic.topic(), topic.guarantee(), topic.retentionMillis(), batch.firstSequence, messages, batch.large);
+    private synchronized PendingBatch close(PendingBatch batch) {
+        if (!batch.isOpen()) return batch;
+        byte[] buffer = batch.close();
+        if (buffer.length > spare.length) spare = buffer;
+        if (batch.waitingTopic == null) credit(batch.options).open = null;
+        else batch.waitingTopic.waiting = null;
+        return batch;
     }
 
-    /** Ends a batch if it is still open, and returns its messages. */
-    private synchronized Messages close(Pending batch) {
-        if (batch.messages == null) {
-            batch.messages = Objects.requireNonNull(builder).build();
-            registry.putSpare(builder.buffer());
-            builder = null;
-            open = null;
-        }
-        return batch.messages;
-    }
-
-    private void onDone(Pending batch, Object outcome) {
-        synchronized (this) {
-            close(batch);
-            if (batch.isOnCredit()) {
-                onCreditBytes -= batch.bytes;
-            } else {
-                waitingBytes -= batch.bytes;
-                registry.release(batch.bytes);
-            }
-            creditBytes = 0;
-            if (outcome instanceof Published published && waitingBytes == 0) {
-                creditBytes = published.creditBytes() - onCreditBytes;
-                creditGeneration = registry.generation();
-                if (onCreditBytes == 0) nextSequence = published.end().sequence() + 1;
-            }
-            if (open != null && waitingBytes == open.bytes) flush();
-        }
+    private void onDone(PendingBatch batch, Object outcome) {
+        release(batch, outcome);
         if (outcome instanceof Published published) batch.published.complete(published); // its dependents are async
-        if (!batch.waiters.isEmpty() || outcome instanceof Throwable)
-            driver.executor().execute(() -> complete(batch, outcome));
+        else driver.executor().execute(() -> batch.published.completeExceptionally((Throwable) outcome));
+        TopicOutbox topic = batch.waitingTopic;
+        if (topic == null) return;
+        Runnable completion = () -> batch.completeWaiters(topic.id, outcome, driver);
+        if (batch.waiters.size() == 1) driver.completeLater(batch.waiters.getFirst(), completion);
+        else driver.executor().execute(completion);
     }
 
-    private void complete(Pending batch, Object outcome) {
-        if (outcome instanceof Throwable error) batch.published.completeExceptionally(error);
-        int following = batch.waiters.size();
-        for (CompletableFuture<Topic.Publication> waiter : batch.waiters) {
-            long behindLast = --following;
-            Runnable completion = () -> {
-                if (outcome instanceof Published published)
-                    waiter.complete(new Topic.Publication(
-                            topic, published.end().sequence() - behindLast, batch.published, driver));
-                else waiter.completeExceptionally((Throwable) outcome);
-            };
-            // A dependent stage may block, even on a later message of the same batch.
-            if (batch.waiters.size() > 1 && waiter.getNumberOfDependents() > 0)
-                driver.executor().execute(completion);
-            else completion.run();
+    private synchronized void release(PendingBatch batch, Object outcome) {
+        close(batch);
+        Credit credit = credit(batch.options);
+        credit.bytes = 0;
+        if (outcome instanceof Published published) {
+            credit.bytes = published.creditBytes();
+            credit.paused = Set.copyOf(published.paused());
+            credit.generation = router.generation();
         }
+        TopicOutbox topic = batch.waitingTopic;
+        if (topic == null) {
+            credit.usedBytes -= batch.reservedBytes;
+            return;
+        }
+        topic.waitingBytes -= batch.reservedBytes;
+        waitingBytes -= batch.reservedBytes;
+        if (outcome instanceof Throwable && topic.waitingBytes == 0) topic.nextSequence = batch.firstSequence;
+        submitIfFirst(topic);
     }
 
-    /** Makes this buffer unusable if it holds nothing. Returns whether it did. */
-    synchronized boolean retireIfIdle() {
-        isRetired |= onCreditBytes == 0 && waitingBytes == 0;
-        return isRetired;
+    // ---- idle topics
+
+    private TopicOutbox register(TopicOutbox topic) {
+        TopicOutbox known = topics.get(topic.id);
+        if (known != null) return known;
+        if (++addedTopics > bufferBytes / BUFFER_BYTES_PER_TOPIC) sweep();
+        topics.put(topic.id, topic);
+        topic.isRegistered = true;
+        scheduleSweep();
+        return topic;
+    }
+
+    private void scheduleSweep() {
+        if (isSweepScheduled
+                || topics.size() <= OpenTopics.ALWAYS_KEPT
+                || driver.closed().isDone()) return;
+        isSweepScheduled = true;
+        driver.<Void>promise()
+                .completeOnTimeout(null, SWEEP_SECONDS, TimeUnit.SECONDS)
+                .thenRunAsync(this::onSweepDue, driver.executor());
+    }
+
+    private synchronized void onSweepDue() {
+        isSweepScheduled = false;
+        sweep();
+        scheduleSweep();
+    }
+
+    /** Forgets the topics without a message since the last sweep, except for the first ones. */
+    private void sweep() {
+        Map<TopicId, TopicOutbox> kept = new LinkedHashMap<>(); // a new one, because a hash table never shrinks
+        for (TopicOutbox topic : topics.values()) {
+            topic.isRegistered = kept.size() < OpenTopics.ALWAYS_KEPT
+                    || topic.isRecentlyUsed
+                    || topic.run != null
+                    || topic.waitingBytes > 0;
+            topic.isRecentlyUsed = false;
+            if (topic.isRegistered) kept.put(topic.id, topic);
+        }
+        topics = kept;
+        addedTopics = 0;
+        credits.values().removeIf(credit -> credit.usedBytes == 0);
     }
 }

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pub/sub topic. Messages are broadcast to all members over a spanning tree, at about one copy per member. Created by
+ * A pub/sub topic. Messages travel over a spanning tree to the members that subscribe, about once to each. Created by
  * {@link Grapevine#topic}; immutable and thread-safe.
  * <pre>{@code
  * Topic<String> deploy = node.topic("deploy", Codec.STRING);
@@ -56,7 +56,7 @@ public final class Topic<T> {
             return batch.publisher().origin();
         }
 
-        /** Returns the sequence number, per publisher and topic, starting at 1. */
+        /** Returns the publisher's {@link Publication#sequence}. */
         public long sequence() {
             return sequence;
         }
@@ -103,7 +103,10 @@ public final class Topic<T> {
         /** The messages of the publisher {@code origin} with the sequence numbers {@code first..last}. */
         record Range(String origin, long first, long last) implements Loss {}
 
-        /** Any messages of any publisher, or none. After an outage of about a day or more, nobody knows which. */
+        /**
+         * Any messages of any publisher, or none. Nobody knows which after an outage of about a day, or if no member remembers
+         * the topics of a lost batch.
+         */
         record Unknown() implements Loss {}
     }
 
@@ -112,19 +115,22 @@ public final class Topic<T> {
         private static final long MIN_POLL_NANOS = 4_000_000;
         private static final long MAX_POLL_NANOS = 1_000_000_000;
 
-        private final PublisherId topic;
+        private final TopicId topic;
         private final long sequence;
         private final CompletableFuture<TopicCommand.Published> batch;
         private final Driver driver;
 
-        Publication(PublisherId topic, long sequence, CompletableFuture<TopicCommand.Published> batch, Driver driver) {
+        Publication(TopicId topic, long sequence, CompletableFuture<TopicCommand.Published> batch, Driver driver) {
             this.topic = topic;
             this.batch = batch;
             this.sequence = sequence;
             this.driver = driver;
         }
 
-        /** Returns the message's sequence number, per publisher and topic, starting at 1. */
+        /**
+         * Returns the message's sequence number, per publisher and topic, starting at 1. Beyond its first 1,024 topics, a node
+         * forgets idle ones: opened again, such a topic starts at 1 again. Keep the {@link Topic} to avoid that.
+         */
         public long sequence() {
             return sequence;
         }
@@ -163,7 +169,7 @@ public final class Topic<T> {
          */
         public CompletableFuture<Delivery> deliveredToAll(Duration timeout) {
             long timeoutNanos = Waits.toNanos(timeout);
-            if (topic.guarantee() == Guarantee.BEST_EFFORT)
+            if (topic.options().guarantee() == Guarantee.BEST_EFFORT)
                 return driver.failed(new RejectedException(
                         RejectionReason.UNSUPPORTED,
                         "BEST_EFFORT messages are not acknowledged; use RELIABLE or FIFO"));
@@ -191,63 +197,58 @@ public final class Topic<T> {
 
         private ClusterTimeoutException notDelivered(String when, TopicCommand.Delivery last) {
             return new ClusterTimeoutException(
-                    "message " + sequence + " on topic " + topic.topic() + " was not acknowledged by all members "
-                            + when + (last.isJoining() ? ": no seed has responded yet" : ""),
+                    "message " + sequence + " on topic " + topic.name() + " was not acknowledged by all members " + when
+                            + (last.isJoining() ? ": no seed has responded yet" : ""),
                     last.missing());
         }
     }
 
     /** Messages that a subscriber does not get. */
-    private record Skipped(PublisherId publisher, long first, long last) implements ListenerRegistry.InternalEvent {}
+    record Skipped(PublisherId publisher, String topic, long first, long last)
+            implements ListenerRegistry.InternalEvent {}
 
+    private final Driver driver;
     private final ListenerRegistry listeners;
-    private final TopicRegistry registry;
-    private final PublisherId id; // the name and the options; keeps the topic open, see OpenTopics
-    private final TopicOptions options;
+    private final PublishBuffer buffer;
+    private final TopicId id; // keeps the topic open, see OpenTopics
     private final CheckedCodec<T> codec;
-    private volatile @Nullable PublishBuffer buffer; // saves a lookup per message
+    private volatile @Nullable TopicOutbox outbox; // saves a lookup per message
 
-    Topic(
-            ListenerRegistry listeners,
-            TopicRegistry registry,
-            PublisherId id,
-            TopicOptions options,
-            CheckedCodec<T> codec) {
+    Topic(Driver driver, ListenerRegistry listeners, PublishBuffer buffer, TopicId id, CheckedCodec<T> codec) {
+        this.driver = driver;
         this.listeners = listeners;
-        this.registry = registry;
+        this.buffer = buffer;
         this.id = id;
-        this.options = options;
         this.codec = codec;
     }
 
     /** Returns the topic's name. */
     public String name() {
-        return id.topic();
+        return id.name();
     }
 
     /** Returns the options that the topic was opened with. */
     public TopicOptions options() {
-        return options;
+        return id.options();
     }
 
     /**
-     * Publishes a message of up to 64 MiB to all members, including this node. Small messages are pushed along the
-     * tree; large ones are fetched from peers in checksummed chunks.
+     * Publishes a message of up to 1 MiB to all subscribers, including those on this node.
      *
-     * <p>Messages that are published while the node is busy sending share a batch. None waits for a batch to fill.
+     * <p>Messages that are published while the node is busy sending share a batch, also across topics with equal options.
+     * None waits for a batch to fill.
      *
      * @return completes once the message is accepted for sending, usually before this method returns. This is the
      *     backpressure: it is delayed while a member or a subscriber is too far behind, for up to 10 seconds each, and
      *     while the network is slower than the publisher. Fails with {@link RejectedException} if a {@linkplain
-     *     Grapevine.Builder#heapBytes buffer} of messages is waiting already
-     * @throws IllegalArgumentException above 64 MiB, or if the codec cannot encode the value
+     *     Grapevine.Builder#heapBytes buffer} of messages is waiting already, or with {@link RejectionReason#TOO_LARGE}
+     * @throws IllegalArgumentException if the codec cannot encode the value
      */
     public CompletableFuture<Publication> publish(T value) {
         byte[] bytes = codec.encode(null, value);
-        for (PublishBuffer current = buffer; ; buffer = current = registry.buffer(id)) {
-            CompletableFuture<Publication> result = current == null ? null : current.publish(bytes);
-            if (result != null) return result;
-        }
+        TopicOutbox current = outbox;
+        if (current == null) outbox = current = buffer.outbox(id);
+        return buffer.publish(current, bytes);
     }
 
     /**
@@ -272,14 +273,9 @@ public final class Topic<T> {
             }
             listener.accept(new Message<>(batch, sequence, offset, length, at, value));
         };
-        return listeners.add(
-                toString(),
-                event -> event instanceof TopicEvent.Delivered delivered && isThisTopic(delivered.publisher()),
-                registry.newSubscriberQueue(name(), receiver),
-                dropped -> {
-                    if (dropped instanceof TopicEvent.Delivered batch)
-                        listeners.publish(new Skipped(batch.publisher(), batch.firstSequence(), batch.lastSequence()));
-                });
+        Subscription subscription = listeners.addSubscriber(id, receiver, driver);
+        buffer.flush(name()); // or a later message could join a batch that is ahead of the subscription
+        return subscription;
     }
 
     /**
@@ -289,23 +285,18 @@ public final class Topic<T> {
      */
     public Subscription onLost(Consumer<? super Loss> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        return listeners.addCoalescing(
+        return listeners.addLossListener(
+                id,
                 new Coalescing<>(Event.class, Topic::publisherOf, Topic::joinRanges),
-                event -> event instanceof TopicEvent.Missed
-                        || rangeOf(event) instanceof Skipped range && isThisTopic(range.publisher()),
                 event -> listener.accept(
                         rangeOf(event) instanceof Skipped range
                                 ? new Loss.Range(range.publisher().origin(), range.first(), range.last())
                                 : new Loss.Unknown()));
     }
 
-    private boolean isThisTopic(PublisherId publisher) {
-        return publisher.topic().equals(name());
-    }
-
     private static @Nullable Skipped rangeOf(Event event) {
-        if (event instanceof TopicEvent.Lost(PublisherId publisher, long first, long last))
-            return new Skipped(publisher, first, last);
+        if (event instanceof TopicEvent.Lost(PublisherId publisher, String topic, long first, long last))
+            return new Skipped(publisher, topic, first, last);
         return event instanceof Skipped range ? range : null;
     }
 
@@ -315,7 +306,7 @@ public final class Topic<T> {
 
     private static Event joinRanges(Event older, Event newer) {
         return rangeOf(older) instanceof Skipped a && rangeOf(newer) instanceof Skipped b
-                ? new Skipped(a.publisher(), Math.min(a.first(), b.first()), Math.max(a.last(), b.last()))
+                ? new Skipped(a.publisher(), a.topic(), Math.min(a.first(), b.first()), Math.max(a.last(), b.last()))
                 : newer;
     }
 

@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.topic.PublisherId;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class OpenTopicsTest {
@@ -26,18 +24,17 @@ class OpenTopicsTest {
         for (int i = 1; i < OpenTopics.ALWAYS_KEPT; i++) topics.open("t" + i, FIFO);
 
         assertThatThrownBy(() -> topics.open("t", TopicOptions.DEFAULT)).hasMessageContaining("it is open with");
-        assertThat(topics.open("t", FIFO).guarantee()).isEqualTo(Guarantee.FIFO);
+        assertThat(topics.open("t", FIFO).options().guarantee()).isEqualTo(Guarantee.FIFO);
     }
 
     @Test
     void ofManyNamesOnlyThoseInUseAreSureToBeRemembered() {
-        PublisherId used = topics.open("used", FIFO);
+        TopicId used = topics.open("used", FIFO);
         for (int i = 0; i < 20 * OpenTopics.ALWAYS_KEPT; i++) topics.open("t" + i, FIFO);
 
-        AtomicInteger more = new AtomicInteger();
         await().atMost(Duration.ofMinutes(1)).until(() -> {
             System.gc();
-            topics.open("more" + more.incrementAndGet(), FIFO);
+
             return topics.size() <= OpenTopics.ALWAYS_KEPT + 1;
         });
 

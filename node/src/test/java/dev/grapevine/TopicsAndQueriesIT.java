@@ -46,9 +46,11 @@ class TopicsAndQueriesIT {
     @Test
     void anOversizedMessageIsRejected() {
         try (Grapevine a = Grapevine.start("a")) {
-            assertThatThrownBy(() -> a.topic("t", Codec.BYTES).publish(new byte[(64 << 20) + 1]))
-                    .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("the limit is 67108864");
+            assertThatThrownBy(() -> a.topic("t", Codec.BYTES)
+                            .publish(new byte[(1 << 20) + 1])
+                            .join())
+                    .hasCauseInstanceOf(RejectedException.class)
+                    .hasMessageContaining("at most 1048576 bytes");
             assertThatThrownBy(() -> a.topic("", Codec.STRING)).isInstanceOf(IllegalArgumentException.class);
         }
     }
@@ -93,7 +95,7 @@ class TopicsAndQueriesIT {
             b.awaitMembers(2, TIMEOUT);
             LinkedBlockingQueue<byte[]> arrived = new LinkedBlockingQueue<>();
             b.topic("files", Codec.BYTES).onMessage(message -> arrived.add(message.value()));
-            byte[] bytes = new byte[20_000_000];
+            byte[] bytes = new byte[1 << 20];
             new java.util.Random(1).nextBytes(bytes);
             a.topic("files", Codec.BYTES).publish(bytes).get(60, TimeUnit.SECONDS);
             assertThat(arrived.poll(60, TimeUnit.SECONDS)).isEqualTo(bytes);

@@ -5,10 +5,9 @@ import dev.grapevine.topic.Batch;
 import dev.grapevine.topic.Messages;
 import dev.grapevine.topic.Position;
 import dev.grapevine.topic.PublisherId;
+import dev.grapevine.topic.Run;
+import dev.grapevine.topic.Runs;
 import dev.grapevine.topic.TopicMessage;
-import dev.grapevine.transfer.Content;
-import dev.grapevine.transfer.ContentId;
-import dev.grapevine.transfer.TransferMessage;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +21,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Measures encoding and decoding: messages on topics, and chunks of large ones. */
+/** Measures encoding and decoding of messages on topics. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -30,7 +29,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
 public class TopicBenchmark {
-    private static final PublisherId SOURCE = new PublisherId("topic", "publisher", 1, Guarantee.RELIABLE, 60_000);
+    private static final PublisherId SOURCE = new PublisherId("publisher", 1, Guarantee.RELIABLE, 60_000);
 
     private final TopicMessage payload = new TopicMessage.Payload(
             SOURCE.key(),
@@ -38,14 +37,14 @@ public class TopicBenchmark {
             3,
             2,
             false,
-            new Batch(new Position(1_000, 1_000, 384_000), Messages.of(new byte[128]), null));
+            new Batch(
+                    new Position(1_000, 1_000, 384_000),
+                    Runs.of(List.of(new Run("topic", 1_000, Messages.of(new byte[128]))))));
     private final TopicMessage ack =
-            new TopicMessage.Ack(List.of(new TopicMessage.Acked(SOURCE.key(), 1_000, List.of(), 1 << 24)));
-    private final TopicMessage chunk = new TopicMessage.Transfer(new TransferMessage.Chunk(
-            Content.of(new byte[ContentId.CHUNK_BYTES]).id(), 0, new byte[ContentId.CHUNK_BYTES]));
-    private final ByteBuffer outgoing = ByteBuffer.allocate(ContentId.CHUNK_BYTES + 64);
+            new TopicMessage.Ack(List.of(new TopicMessage.Acked(SOURCE.key(), 1_000, List.of(), 1 << 24, List.of())));
+
+    private final ByteBuffer outgoing = ByteBuffer.allocate(1_024);
     private final ByteBuffer payloadBytes = encoded(payload);
-    private final ByteBuffer chunkBytes = encoded(chunk);
 
     private static ByteBuffer encoded(TopicMessage message) {
         ByteBuffer bytes = ByteBuffer.allocate(message.sizeBytes());
@@ -71,15 +70,5 @@ public class TopicBenchmark {
     @Benchmark
     public int encodeAck() {
         return encode(ack);
-    }
-
-    @Benchmark
-    public int encodeChunk() {
-        return encode(chunk);
-    }
-
-    @Benchmark
-    public TopicMessage decodeChunk() {
-        return TopicMessage.decode(chunkBytes.rewind());
     }
 }

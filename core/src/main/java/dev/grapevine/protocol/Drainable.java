@@ -16,6 +16,9 @@ public interface Drainable {
     /** Returns what this node still holds of its own writes, and of the sources that {@code adopted} accepts. */
     List<SequenceRange> rangesToDrain(LongPredicate adopted);
 
+    /** Notes that a leaving member hands over this range. A protocol that keeps only part of it must get the rest. */
+    default void adopt(SequenceRange range) {}
+
     /**
      * Returns the end of the longest prefix of another node's range for which this node needs nothing more, including
      * large payloads; less than {@code range.first()} if there is none.

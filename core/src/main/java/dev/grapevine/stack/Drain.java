@@ -145,6 +145,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
             adoptedUntilNanos.merge(sourceOf(item), now + item.adoptMillis() * 1_000_000L, Math::max);
             if (adoptedUntilNanos.size() > MAX_ADOPTED) adoptedUntilNanos.pollFirstEntry();
             SequenceRange range = item.range();
+            protocol.adopt(range);
             long upTo = Math.min(protocol.heldUpTo(range), range.last());
             if (upTo >= range.first())
                 held.add(new Item(item.protocol(), new SequenceRange(range.source(), range.first(), upTo), 0));

@@ -259,6 +259,7 @@ public final class NodeMachine implements Machine {
     private static boolean needsCluster(Command command) {
         return !(command instanceof RingCommand
                 || command instanceof TopicCommand.Publish publish && publish.isOnCredit()
+                || command instanceof TopicCommand.Subscribe
                 || command instanceof TopicCommand.Pause
                 || command instanceof TopicCommand.Resume
                 || command instanceof MemberCommand.Join

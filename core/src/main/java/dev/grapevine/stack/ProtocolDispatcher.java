@@ -343,6 +343,7 @@ final class ProtocolDispatcher {
         Runner<?, ?> runner = find(number);
         if (runner == null) throw new IllegalArgumentException("unknown protocol: " + number);
         runner.onMessage(from, message, node);
+        if (message instanceof DrainMessage) tick(topics, node); // which may have adopted something
         if (message instanceof TreeBroadcast.Message(Address origin, long length, int inner, Encodable relayed))
             onMessage(inner, origin, relayed, node);
     }

@@ -26,7 +26,7 @@ final class Acks {
         PeerLink link = context.peer(from);
         link.acksDue.add(log);
         link.unackedBatches++;
-        link.unackedBytes += batch.inlineBytes();
+        link.unackedBytes += batch.runs().presentBytes();
         if (link.unackedBatches >= BATCHES_PER_ACK || link.unackedBytes >= BYTES_PER_ACK) flush(link);
         else if (log.isReliable())
             context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackDelayNanos());
@@ -70,7 +70,8 @@ final class Acks {
 
     private Acked acked(PublisherLog log, Address to, long low, List<Long> selective) {
         long limit = flow.limitFor(log, to);
-        if (to.equals(log.parent)) flow.onReported(log, limit);
-        return new Acked(log.key, low, selective, limit);
+        List<Long> paused = flow.pausedFor(log, to);
+        if (to.equals(log.parent)) flow.onReported(log, limit, paused);
+        return new Acked(log.key, low, selective, limit, paused);
     }
 }

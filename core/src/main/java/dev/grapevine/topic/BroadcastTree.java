@@ -23,7 +23,7 @@ final class BroadcastTree {
     private static final int BACKUP_HOPS = 24;
 
     private final TopicContext context;
-    private final LargeMessages largeMessages;
+
     private final MessageStore store;
     private final GapRepair gapRepair;
     private final Sender sender;
@@ -33,15 +33,9 @@ final class BroadcastTree {
     private PrecomputedTrees trees = new PrecomputedTrees(List.of()); // of that snapshot
 
     BroadcastTree(
-            TopicContext context,
-            LargeMessages largeMessages,
-            MessageStore store,
-            GapRepair gapRepair,
-            Sender sender,
-            Acks acks,
-            FlowControl flow) {
+            TopicContext context, MessageStore store, GapRepair gapRepair, Sender sender, Acks acks, FlowControl flow) {
         this.context = context;
-        this.largeMessages = largeMessages;
+
         this.store = store;
         this.gapRepair = gapRepair;
         this.sender = sender;
@@ -55,7 +49,7 @@ final class BroadcastTree {
     @Nullable
     PublisherLog onPayload(Address from, TopicMessage.Payload payload) {
         Batch data = payload.batch();
-        context.payloadsReceived += data.messages().count();
+        context.payloadsReceived += data.runs().presentCount();
         long key = payload.key();
         long number = data.number();
         long publishedNanos = context.publishedNanos(payload.ageMillis());
@@ -72,7 +66,8 @@ final class BroadcastTree {
         if (isGone
                 && payload.requested()
                 && publisher.guarantee().isReliable()) { // all earlier batches have expired too
-            gapRepair.onGone(from, new TopicMessage.Gone(publisher, data.end(), payload.ageMillis(), 0));
+            gapRepair.onGone(
+                    from, new TopicMessage.Gone(publisher, data.end(), payload.ageMillis(), 0, data.topicEnds()));
             return null;
         }
         if (log == null) {
@@ -98,7 +93,7 @@ final class BroadcastTree {
         if (requested) gapRepair.onResponse(log, number, from);
         if (requested
                 && (publishedNanos <= log.sinceNanos || !log.isReliable() && publishedNanos < context.joinedNanos)) {
-            store.skip(log, data.end()); // batches from before this node joined are not a loss
+            store.skip(log, data.end(), data.topicEnds()); // batches from before this node joined are not a loss
             return null;
         }
         GapRepair.Missing missing = gapRepair.onReceived(key, number);
@@ -106,7 +101,7 @@ final class BroadcastTree {
         if (!requested) {
             log.pushedNanos = context.nowNanos;
             // Small batches are late because of queueing, and waiting longer for them would only add latency.
-            boolean isLarge = data.inlineBytes() > context.node().maxDatagramBytes();
+            boolean isLarge = data.runs().presentBytes() > context.node().maxDatagramBytes();
             long waited = isLarge && missing != null
                     ? Math.min(GapRepair.MAX_LAG_NANOS, context.nowNanos - missing.sinceNanos)
                     : 0;
@@ -151,7 +146,10 @@ final class BroadcastTree {
         // The first best-effort batch to arrive need not be the oldest. Slightly older ones may still come.
         if (!log.isReliable()) {
             long skipped = Math.max(0, number - PublisherLog.REORDER_WINDOW);
-            store.skip(log, new Position(skipped, skipped, 0)); // no loss is reported, so only the number matters
+            store.skip(
+                    log,
+                    new Position(skipped, skipped, 0),
+                    List.of()); // no loss is reported, so only the number matters
             // Unless this node has just joined, it may have missed earlier batches. Requesting the previous one shows
             // whether it has.
             boolean isNew = context.nowNanos < context.joinedNanos + context.settings.settleNanos();
@@ -239,7 +237,10 @@ final class BroadcastTree {
 
     /** Makes the link to that peer lazy. */
     void makeLazy(PublisherLog log, Address peer) {
-        if (context.neighbors.contains(peer)) log.link(peer).child = false;
+        if (context.neighbors.contains(peer)) {
+            log.link(peer).child = false;
+            log.link(peer).interest = TopicFilter.ALL;
+        }
         sender.release(log, peer, 0, Long.MAX_VALUE);
     }
 
@@ -301,10 +302,7 @@ final class BroadcastTree {
 
     private void onAnnouncedSeen(PublisherLog log, Address from, Urgency urgency, Available available) {
         PublisherLog.Retained batch = log.retained.get(available.number());
-        if (batch != null) {
-            if (available.before() == 0) batch.addHolder(from);
-            largeMessages.addHolder(from, available.hops(), batch);
-        }
+        if (batch != null && available.before() == 0) batch.addHolder(from);
         if (urgency == Urgency.ACK_NEEDED) acks.ackNow(log, from, available.number());
         else if (batch != null && !log.local && context.neighbors.contains(from)) optimize(log, from, available, batch);
         if (batch != null

@@ -3,8 +3,12 @@ package dev.grapevine.topic;
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Acked;
+import dev.grapevine.wire.Hash;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * End-to-end flow control for reliable topics, with credit as in TCP's receive window. Each ack carries a limit: the
@@ -12,7 +16,9 @@ import java.util.Map;
  * publisher learns the lowest of all. Neighbors outside the tree count too, which protects a member that has no parent.
  * All windows together are half of what a node retains, so that nothing is evicted before every member has it.
  *
- * <p>A subscriber whose queue is filling closes the node's window on its topic. Neither it nor a member can hold a
+ * <p>A subscriber whose queue is filling pauses its topic. Paused topics travel with the limits, so at most a
+ * window follows, and the publisher goes on with its other topics.
+ * Neither it nor a member can hold a
  * publisher back for longer than {@link TopicProtocol#CUT_OFF_NANOS}.
  */
 final class FlowControl {
@@ -24,14 +30,14 @@ final class FlowControl {
     private record Pause(String topic, long untilNanos) {}
 
     private final TopicContext context;
-    private final LargeMessages largeMessages;
+
     private final long totalBytes;
     private final Map<Long, Pause> pauses = new LinkedHashMap<>(); // by subscriber
     private final LinkedHashMap<Long, Long> busyUntilNanos = new LinkedHashMap<>(); // by publisher, earliest first
 
-    FlowControl(TopicContext context, LargeMessages largeMessages) {
+    FlowControl(TopicContext context) {
         this.context = context;
-        this.largeMessages = largeMessages;
+
         totalBytes = context.settings.windowBytes();
     }
 
@@ -45,10 +51,34 @@ final class FlowControl {
         pauses.remove(subscriber);
     }
 
-    boolean isPaused(String topic) {
+    /** Returns whether a subscriber on this node has paused one of a log's topics. */
+    boolean hasPausedTopic(PublisherLog log) {
         for (Pause pause : pauses.values())
-            if (pause.topic.equals(topic) && context.nowNanos < pause.untilNanos) return true;
+            if (context.nowNanos < pause.untilNanos && log.sequences.contains(pause.topic)) return true;
         return false;
+    }
+
+    /** Returns the hashes of the topics that this node or a neighbor other than its parent has paused. */
+    Set<Long> paused(PublisherLog log) {
+        Set<Long> topics = ownPaused(log);
+        for (PublisherLog.Link link : log.links())
+            if (counts(log, link)) link.window.addPausedTo(topics, context.nowNanos);
+        return topics;
+    }
+
+    private Set<Long> ownPaused(PublisherLog log) {
+        Set<Long> topics = new TreeSet<>();
+        for (Pause pause : pauses.values())
+            if (log.isReliable() && context.nowNanos < pause.untilNanos) topics.add(Hash.of(pause.topic));
+        return topics;
+    }
+
+    /** Returns the paused topics for an ack, like {@link #limitFor}. */
+    List<Long> pausedFor(PublisherLog log, Address peer) {
+        Set<Long> topics = peer.equals(log.parent) ? paused(log) : ownPaused(log);
+        return topics.isEmpty()
+                ? List.of()
+                : topics.stream().limit(TopicMessage.MAX_ENTRIES).toList();
     }
 
     /** Returns the window of one publisher. The busy ones share the total. */
@@ -84,14 +114,16 @@ final class FlowControl {
     }
 
     /** Notes the limit in an ack to the parent. */
-    void onReported(PublisherLog log, long limit) {
+    void onReported(PublisherLog log, long limit, List<Long> paused) {
         log.reportedLimit = limit;
+        log.reportedPaused = paused;
         log.updateOffset = log.endOffset() + Math.max(0, limit - log.endOffset()) / 2;
     }
 
-    /** Returns whether the parent needs a window update: half of the reported window is used, and there is more. */
+    /** Returns whether the parent needs an update: half of its window is used and there is more, or pauses changed. */
     boolean isUpdateDue(PublisherLog log, Address parent) {
-        return log.endOffset() >= log.updateOffset && limitFor(log, parent) > log.reportedLimit;
+        return log.endOffset() >= log.updateOffset && limitFor(log, parent) > log.reportedLimit
+                || !pausedFor(log, parent).equals(log.reportedPaused);
     }
 
     /** Returns how many bytes this node may publish now; zero or less if it must wait. */
@@ -100,9 +132,7 @@ final class FlowControl {
     }
 
     private long ownLimit(PublisherLog log) {
-        if (isPaused(log.publisher.topic())) return 0;
-        // A large message counts once its content has arrived.
-        long complete = largeMessages.completeUpTo(log);
+        long complete = log.completeUpTo();
         PublisherLog.Retained incomplete = complete < log.contiguousUpTo() ? log.retained.get(complete + 1) : null;
         return (incomplete == null ? log.contiguous() : incomplete.data.start()).offset() + windowBytes();
     }
@@ -124,6 +154,7 @@ final class FlowControl {
         PublisherLog.Link link = log.linkOrNull(from);
         if (link == null || !log.isReliable()) return;
         link.window.onAck(acked.limit(), log.endOffset(), context.nowNanos);
+        link.window.onPaused(acked.paused(), context.nowNanos);
         probeLaterIfClosed(log, link);
     }
 
@@ -131,8 +162,14 @@ final class FlowControl {
         return counts(log, link) ? link.window.closedForNanos(log.endOffset(), context.nowNanos) : -1;
     }
 
-    private void probeLaterIfClosed(PublisherLog log, PublisherLog.Link link) {
+    /** Returns for how long a neighbor has held back the publisher, or else one of its topics; negative if neither. */
+    private long heldForNanos(PublisherLog log, PublisherLog.Link link) {
         long closedNanos = closedForNanos(log, link);
+        return closedNanos < 0 && counts(log, link) ? link.window.pausedForNanos(context.nowNanos) : closedNanos;
+    }
+
+    private void probeLaterIfClosed(PublisherLog log, PublisherLog.Link link) {
+        long closedNanos = heldForNanos(log, link);
         if (closedNanos < 0) return;
         long backoffNanos = Math.clamp(
                 closedNanos / 4, context.settings.roundTripNanos(), context.settings.announceIntervalNanos());
@@ -142,9 +179,10 @@ final class FlowControl {
     /** Asks the neighbors that hold a publisher back for their limits, or cuts them off. */
     void probe(PublisherLog log) {
         for (PublisherLog.Link link : log.links()) {
-            if (closedForNanos(log, link) < 0) continue;
+            if (heldForNanos(log, link) < 0) continue;
             long responseNanos = context.adaptiveTimeout(context.settings.graftTimeoutNanos());
-            if (link.window.cutOffIfOverdue(behindSinceNanos(log, link), responseNanos, context.nowNanos))
+            if (closedForNanos(log, link) >= 0
+                    && link.window.cutOffIfOverdue(behindSinceNanos(log, link), responseNanos, context.nowNanos))
                 context.publish(new TopicEvent.CutOff(log.publisher, link.peer));
             else context.send(link.peer, new TopicMessage.WindowProbe(log.key));
             probeLaterIfClosed(log, link);

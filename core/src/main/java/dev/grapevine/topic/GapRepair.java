@@ -55,6 +55,9 @@ final class GapRepair {
     /** A catch-up request for batches up to {@code last}, to a peer that has them up to {@code watermark}. */
     private record CatchUpRequest(Address peer, long atNanos, long last, long watermark) {}
 
+    /** Batches from {@code first} on are expected without a request. */
+    private record Transit(long first, long untilNanos) {}
+
     /** The members that report a gap as evicted, and the range that they all agree on. */
     private record LossReport(long low, Position last, List<Address> reporters) {}
 
@@ -68,6 +71,7 @@ final class GapRepair {
     private final LinkedHashMap<Long, LossReport> lossReports = new LinkedHashMap<>();
     private final LinkedHashMap<Long, CatchUpRequest> catchUps =
             new LinkedHashMap<>(); // the last catch-up request per publisher
+    private final LinkedHashMap<Long, Transit> transits = new LinkedHashMap<>(); // by publisher
     private long lastCompareNanos = Long.MIN_VALUE / 2;
     private int backoffShift; // consecutive comparisons that found nothing
     private long progressWhenCompared = -1;
@@ -106,7 +110,8 @@ final class GapRepair {
     /** Requests a batch from {@code from} with a graft, unless another request is pending. */
     boolean requestWithGraft(BatchId id, Address from) {
         Missing existing = missing.get(id);
-        if (existing != null && existing.requestedFrom != null) return false;
+        if (existing != null && existing.requestedFrom != null || context.nowNanos < inTransitUntilNanos(id))
+            return false;
         Long graftSentNanos = pendingGrafts.get(id.publisher());
         // The pending graft will bring this batch too.
         if (graftSentNanos != null
@@ -163,6 +168,7 @@ final class GapRepair {
             return;
         }
         long waitUntilNanos = log == null || entry.attempts > 0 ? 0 : pushExpectedUntilNanos(log, id, entry);
+        waitUntilNanos = Math.max(waitUntilNanos, inTransitUntilNanos(id));
         if (context.nowNanos < waitUntilNanos) {
             context.timers.set(id, waitUntilNanos);
             return;
@@ -189,6 +195,31 @@ final class GapRepair {
         if (id.number() < log.highest) return entry.graceUntilNanos;
         long stalledNanos = log.pushedNanos + context.adaptiveTimeout(context.settings.graftTimeoutNanos());
         return Math.max(entry.graceUntilNanos, Math.min(stalledNanos, entry.sinceNanos + MAX_LAG_NANOS));
+    }
+
+    /** Postpones the requests for batches that are on their way, here and in the subtree that waits for them too. */
+    void onInTransit(Address from, TopicMessage.InTransit transit) {
+        long key = transit.publisher();
+        PublisherLog log = context.logs.get(key);
+        if (log != null && log.hasSeen(transit.first())) return;
+        Transit before = transits.get(key);
+        boolean awaitsEarlier = before != null
+                && before.first < transit.first()
+                && context.nowNanos < before.untilNanos
+                && (log == null || !log.hasSeen(before.first));
+        if (awaitsEarlier) return;
+        transits.putLast(
+                key, new Transit(transit.first(), context.nowNanos + 2 * context.settings.graftTimeoutNanos()));
+        if (transits.size() > MAX_GRAFTS) transits.pollFirstEntry();
+        if (log == null || !from.equals(log.parent) || transit.hops() == TopicMessage.MAX_HOPS) return;
+        for (PublisherLog.Link link : log.links())
+            if (link.child)
+                context.send(link.peer, new TopicMessage.InTransit(key, transit.first(), transit.hops() + 1));
+    }
+
+    private long inTransitUntilNanos(BatchId id) {
+        Transit transit = transits.get(id.publisher());
+        return transit != null && id.number() >= transit.first ? transit.untilNanos : 0;
     }
 
     // Chooses the peer to ask: the parent, otherwise the nearest announcer. Retries go round robin.
@@ -333,7 +364,7 @@ final class GapRepair {
     /** Starts a comparison with {@code peer}. */
     void compare(Address peer) {
         // Back off while comparisons find nothing: differences caused by eviction cannot be repaired.
-        long progress = context.delivered + context.lost;
+        long progress = context.progress;
         boolean progressed = progress != progressWhenCompared || outages.outageEndNanos >= lastCompareNanos;
         if (progressed) backoffShift = 0;
         if (context.nowNanos - lastCompareNanos < context.settings.settleNanos() << backoffShift) return;
@@ -427,7 +458,8 @@ final class GapRepair {
 
     /** Requests the first batches that are missing after {@code low}. */
     private void catchUp(Address from, Watermark remote, @Nullable PublisherLog log, long low) {
-        if (log != null && flow.isPaused(log.publisher.topic())) return; // a later comparison continues
+        if (log != null && flow.hasPausedTopic(log)) return; // a later comparison continues
+        if (context.nowNanos < inTransitUntilNanos(new BatchId(remote.publisher(), low + 1))) return;
         int wanted = 0;
         long end = low;
         long rangeStart = -1;
@@ -509,8 +541,8 @@ final class GapRepair {
         if (last.number() > log.highest) log.lossReportedNanos = context.nowNanos;
         // Batches from before this node joined are not a loss, unless they leave a hole in what it delivered.
         if (publishedNanos < context.joinedNanos && !log.gapFollowsMessage() || publishedNanos <= log.sinceNanos)
-            store.skip(log, last);
-        else store.reportLostUpTo(log, last);
+            store.skip(log, last, gone.ends());
+        else store.reportLostUpTo(log, last, gone.ends());
     }
 
     // Anti-entropy would find the other reporters too, but under load the buffers turn over many times meanwhile.

@@ -1,7 +1,6 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.topic.TopicContext.Task;
-import dev.grapevine.transfer.ContentId;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
@@ -16,15 +15,15 @@ final class MessageStore {
     private static final int LOG_BYTES = 1_024; // estimated memory of an empty log
 
     private final TopicContext context;
-    private final LargeMessages largeMessages;
+    private final Backfill backfill;
     private final ArrayDeque<PublisherLog> arrivals =
             new ArrayDeque<>(); // the log of each retained batch, oldest first
     private int evictedEarly; // entries of arrivals whose batch was already evicted
     long retainedBytes;
 
-    MessageStore(TopicContext context, LargeMessages largeMessages) {
+    MessageStore(TopicContext context, Backfill backfill) {
         this.context = context;
-        this.largeMessages = largeMessages;
+        this.backfill = backfill;
     }
 
     /**
@@ -36,21 +35,26 @@ final class MessageStore {
             for (PublisherLog oldest : context.logs.values()) {
                 if (oldest.local && !oldest.retained.isEmpty()) continue;
                 while (!oldest.retained.isEmpty()) evictEarly(oldest, false);
-                context.logs.remove(oldest.key);
+                remove(oldest);
                 // Add a margin, because other nodes estimate a slightly later publication time.
                 long newestNanos = oldest.newestNanos + context.settings.settleNanos() / 4;
                 context.evictedBeforeNanos = Math.max(context.evictedBeforeNanos, newestNanos);
                 break;
             }
         }
-        PublisherLog log = new PublisherLog(
-                publisher, context.isLocal(publisher), context.nowNanos, publishedNanos, context.evictedBeforeNanos);
+        PublisherLog log = new PublisherLog(context, publisher, publishedNanos);
         context.logs.put(log.key, log);
         context.setNoLater(Task.SWEEP, context.nowNanos + TopicContext.SWEEP_NANOS);
         return log;
     }
 
+    private void remove(PublisherLog log) {
+        context.logs.remove(log.key);
+        log.sequences.clear();
+    }
+
     void retain(PublisherLog log, PublisherLog.Retained batch) {
+        if (!log.local) context.progress++;
         log.markSeen(batch.data);
         log.retained.put(batch.data.number(), batch);
         log.touchedNanos = context.nowNanos;
@@ -62,7 +66,7 @@ final class MessageStore {
         if (log.isReliable()) context.setIfUnset(Task.COMPARE, context.nowNanos + context.settings.settleNanos());
         context.setNoLater(Task.SWEEP, context.nowNanos + TopicContext.SWEEP_NANOS);
         arrivals.add(log);
-        retainedBytes += batch.data.inlineBytes() + Batch.OVERHEAD_BYTES;
+        retainedBytes += batch.data.weight();
         while (retainedBytes > context.settings.bufferBytes()) {
             PublisherLog oldest = arrivals.remove();
             if (!consumeEarlyEviction(oldest)) evict(oldest, false);
@@ -78,11 +82,13 @@ final class MessageStore {
         PublisherLog.Retained evicted = log.retained.firstEntry().getValue();
         if (skipGap && number > log.contiguousUpTo() + 1 && number <= log.contiguousUpTo() + PublisherLog.MAX_AHEAD)
             skipGapUpTo(log, evicted.data.start());
-        ContentId content = evicted.data.content();
-        if (content != null && largeMessages.cancel(log, number, content)) onContentLost(log, number);
-        log.retained.remove(number);
+        if (log.incomplete.remove(number) != null) {
+            evicted.isGivenUp = true;
+            deliver(log, number);
+        }
+        log.remove(evicted.data);
         log.onEvicted(evicted.publishedNanos, evicted.suspendedNanos);
-        retainedBytes -= evicted.data.inlineBytes() + Batch.OVERHEAD_BYTES;
+        retainedBytes -= evicted.data.weight();
     }
 
     /** Evicts the log's first batch out of arrival order. */
@@ -108,7 +114,7 @@ final class MessageStore {
         if (!log.isFifo()) {
             publish(log, number, batch);
         } else {
-            if (number > log.deliveredUpTo) largeMessages.fetch(log, number, batch);
+            if (number > log.deliveredUpTo + 1) backfill.awaits(log, batch, context.subscribed);
             deliverInOrder(log);
         }
     }
@@ -129,21 +135,42 @@ final class MessageStore {
     }
 
     private boolean publish(PublisherLog log, long number, PublisherLog.Retained batch) {
-        Messages messages = largeMessages.messages(log, number, batch);
-        if (messages == null) return false;
-        if (!log.local) context.delivered += messages.count();
-        long first = batch.data.start().sequence() + 1;
-        context.publish(
-                new TopicEvent.Delivered(log.publisher, first, messages, batch.from, batch.hops, context.nowNanos));
+        if (batch.isDelivered) return true;
+        if (backfill.awaits(log, batch, context.subscribed)) return false;
+        batch.isDelivered = true;
+        boolean isFiltered = false;
+        for (Runs.Cursor run = batch.data.runs().cursor(); run.next(); ) {
+            if (!context.subscribed.contains(run.bucket())) {
+                isFiltered = true;
+            } else if (run.isPresent()) {
+                Messages messages = run.messages();
+                if (!log.local) context.delivered += messages.count();
+                context.publish(new TopicEvent.Delivered(
+                        log.publisher,
+                        run.topic(),
+                        run.firstSequence(),
+                        messages,
+                        batch.from,
+                        batch.hops,
+                        context.nowNanos));
+            } else if (log.isReliable()) {
+                log.skippedUpTo = Math.max(log.skippedUpTo, number);
+                context.publishLost(log.publisher, run.topic(), run.firstSequence(), run.lastSequence());
+            }
+        }
+        if (isFiltered)
+            context.publish(new TopicEvent.Filtered(
+                    log.publisher, batch.data.runs().headers(), batch.from, batch.hops, context.nowNanos));
         return true;
     }
 
     // ---- loss
 
     /** Reports the missing batches up to {@code last} as lost, and continues after them. */
-    void reportLostUpTo(PublisherLog log, Position last) {
-        for (PublisherLog.Sequences lost : log.missingUpTo(last)) publishLost(log, lost.first(), lost.last());
-        skip(log, last);
+    void reportLostUpTo(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends) {
+        context.progress++;
+        log.sequences.onLost(log.missingUpTo(last));
+        continueAfter(log, last, ends);
     }
 
     /**
@@ -152,30 +179,20 @@ final class MessageStore {
      */
     private void skipGapUpTo(PublisherLog log, Position last) {
         PublisherLog.Retained next = log.retained.get(last.number() + 1);
-        if (next != null && next.publishedNanos < context.joinedNanos && !log.gapFollowsMessage()) skip(log, last);
-        else reportLostUpTo(log, last);
+        if (next != null && next.publishedNanos < context.joinedNanos && !log.gapFollowsMessage())
+            skip(log, last, List.of());
+        else reportLostUpTo(log, last, List.of());
     }
 
     /** Continues after {@code last} without reporting a loss. */
-    void skip(PublisherLog log, Position last) {
-        log.skipTo(last);
+    void skip(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends) {
+        log.sequences.onSkipped(log.missingUpTo(last), last.number());
+        continueAfter(log, last, ends);
+    }
+
+    private void continueAfter(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends) {
+        log.skipTo(last, ends);
         if (log.isFifo()) deliverInOrder(log);
-    }
-
-    /** Handles a large message whose content is lost on all members. */
-    void onContentLost(PublisherLog log, long number) {
-        log.skippedUpTo = Math.max(log.skippedUpTo, number);
-        PublisherLog.Retained batch = log.retained.get(number);
-        if (batch != null && log.isReliable())
-            publishLost(log, batch.data.end().sequence(), batch.data.end().sequence());
-        if (!log.isFifo() || log.deliveredUpTo + 1 != number) return;
-        log.deliveredUpTo++;
-        deliverInOrder(log);
-    }
-
-    private void publishLost(PublisherLog log, long first, long last) {
-        context.lost += last - first + 1;
-        context.publish(new TopicEvent.Lost(log.publisher, first, last));
     }
 
     // ---- expiry
@@ -202,11 +219,11 @@ final class MessageStore {
     void sweep() {
         long next = Long.MAX_VALUE;
         for (PublisherLog log : List.copyOf(context.logs.values())) next = Math.min(next, sweep(log));
-        largeMessages.sweep();
+
         context.peers
                 .entrySet()
                 .removeIf(entry -> entry.getValue().isIdle() && !context.neighbors.contains(entry.getKey()));
-        if (!largeMessages.isEmpty() || !context.neighbors.containsAll(context.peers.keySet())) next = context.nowNanos;
+        if (!context.neighbors.containsAll(context.peers.keySet())) next = context.nowNanos;
         if (next != Long.MAX_VALUE)
             context.setNoLater(Task.SWEEP, Math.max(next, context.nowNanos + TopicContext.SWEEP_NANOS));
     }
@@ -231,10 +248,11 @@ final class MessageStore {
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
             else skipGapUpTo(log, gapEnd);
         }
+        log.sequences.trim(log.retained.isEmpty() ? Long.MAX_VALUE : log.retained.firstKey());
         if (!log.retained.isEmpty()) return next;
         long untilNanos = log.newestNanos + windowNanos + context.settings.historyNanos();
         if (context.nowNanos >= untilNanos) {
-            context.logs.remove(log.key);
+            remove(log);
             return Long.MAX_VALUE;
         }
         long treeNanos = log.touchedNanos + TREE_IDLE_NANOS;

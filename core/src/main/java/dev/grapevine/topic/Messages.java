@@ -1,23 +1,22 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.wire.Encodable;
-import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The messages of one batch in one array, which is stored, sent and delivered as it is. A single message is the array
+ * The messages of one {@link Run} in one array, which is stored, sent and delivered as it is. A single message is the array
  * itself; several each have a varint length before them.
  *
  * @param count {@code >= 1}
  * @param bytes must not be modified
  */
-public record Messages(int count, byte[] bytes) implements Encodable {
+public record Messages(int count, byte[] bytes) {
     /** The size of a full batch. A larger message is a batch of its own. */
     public static final int MAX_BATCH_BYTES = 64 << 10;
 
-    private static final int MAX_LENGTH_BYTES = 3;
+    /** The most that a message takes besides its bytes. */
+    public static final int MAX_LENGTH_BYTES = 3;
 
     /** Returns a single message, without copying it. */
     public static Messages of(byte[] message) {
@@ -29,21 +28,14 @@ public record Messages(int count, byte[] bytes) implements Encodable {
         return new Cursor(this);
     }
 
-    @Override
-    public Messages visitFields(Fields f) {
-        int visitedCount = f.varint(count, 1, MAX_BATCH_BYTES);
-        byte[] visited = f.bytes(bytes, visitedCount == 1 ? TopicMessage.MAX_BYTES : MAX_BATCH_BYTES);
-        if (!f.isReading()) return this;
-        if (visitedCount > 1) {
-            ByteBuffer rest = ByteBuffer.wrap(visited);
-            for (int i = 0; i < visitedCount; i++) {
-                int length = (int) Wire.varint(rest, MAX_BATCH_BYTES);
-                Wire.require(rest, length);
-                rest.position(rest.position() + length);
-            }
-            f.check(!rest.hasRemaining());
+    /** Returns whether that many messages with their lengths fill a buffer exactly. */
+    static boolean fill(int count, ByteBuffer rest) {
+        for (int i = 0; i < count; i++) {
+            int length = (int) Wire.varint(rest, MAX_BATCH_BYTES);
+            Wire.require(rest, length);
+            rest.position(rest.position() + length);
         }
-        return new Messages(visitedCount, visited);
+        return !rest.hasRemaining();
     }
 
     /** Finds the messages in {@link #bytes}, in order. */
@@ -71,7 +63,7 @@ public record Messages(int count, byte[] bytes) implements Encodable {
 
     /** Collects copies of messages until the batch is full. */
     public static final class Builder {
-        private static final int MIN_BUFFER_BYTES = 1_024;
+        private static final int MIN_BUFFER_BYTES = 128;
 
         private final byte[] first;
         private ByteBuffer buffer; // unused while there is only one
@@ -88,17 +80,16 @@ public record Messages(int count, byte[] bytes) implements Encodable {
             buffer = ByteBuffer.wrap(spare);
         }
 
-        /** Adds a message, unless it does not fit. */
-        public boolean add(byte[] message) {
+        /** Adds a message. Together they must fit {@link #MAX_BATCH_BYTES}. */
+        public void add(byte[] message) {
             int usedBytes = count == 1 ? MAX_LENGTH_BYTES + first.length : buffer.position();
             long neededBytes = (long) usedBytes + MAX_LENGTH_BYTES + message.length;
-            if (neededBytes > MAX_BATCH_BYTES) return false;
+
             if (buffer.capacity() < neededBytes)
                 buffer = ByteBuffer.allocate(Math.clamp(2 * neededBytes, MIN_BUFFER_BYTES, MAX_BATCH_BYTES))
                         .put(buffer.flip());
             if (count++ == 1) put(first);
             put(message);
-            return true;
         }
 
         private void put(byte[] message) {

@@ -1,5 +1,11 @@
 package dev.grapevine.topic;
 
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
 /** How far a publisher may go before it must wait for one neighbor. Offsets are {@link Position#offset}s. */
 final class NeighborWindow {
     private static final long NEVER = Long.MAX_VALUE;
@@ -11,6 +17,7 @@ final class NeighborWindow {
     private long closedNanos = NEVER; // since when it holds the publisher back
     private long ackedNanos = Long.MIN_VALUE / 2;
     private boolean isCutOff;
+    private Map<Long, Long> pausedNanos = Map.of(); // since when, by the hash of the topic
 
     /** Lets the publisher go on for a little before a new neighbor has reported, or while it catches up. */
     void openIfNew(long endOffset, long bytes) {
@@ -61,5 +68,26 @@ final class NeighborWindow {
         isCutOff = isKnown && nowNanos - behindNanos >= TopicProtocol.CUT_OFF_NANOS
                 || nowNanos - closedNanos >= 2 * TopicProtocol.CUT_OFF_NANOS;
         return isCutOff;
+    }
+
+    /** Handles the paused topics in an ack. */
+    void onPaused(List<Long> topics, long nowNanos) {
+        Map<Long, Long> before = pausedNanos;
+        pausedNanos = topics.isEmpty() ? Map.of() : new LinkedHashMap<>();
+        for (Long topic : topics) pausedNanos.put(topic, before.getOrDefault(topic, nowNanos));
+    }
+
+    /** Adds the topics that wait for this neighbor. It ends a pause itself, so here that gets twice the time. */
+    void addPausedTo(Set<Long> topics, long nowNanos) {
+        pausedNanos.forEach((topic, sinceNanos) -> {
+            if (nowNanos - sinceNanos < 2 * TopicProtocol.CUT_OFF_NANOS) topics.add(topic);
+        });
+    }
+
+    /** Returns for how long the newest of those topics has waited; negative if there is none. */
+    long pausedForNanos(long nowNanos) {
+        if (pausedNanos.isEmpty()) return -1;
+        long nanos = nowNanos - Collections.max(pausedNanos.values());
+        return nanos < 2 * TopicProtocol.CUT_OFF_NANOS ? nanos : -1;
     }
 }

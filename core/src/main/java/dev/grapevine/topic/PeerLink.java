@@ -37,6 +37,7 @@ final class PeerLink {
         long dueNanos; // when to ask for its ack, or to forget it
         long resendNanos; // a request before this time has crossed it
         boolean isRetried; // if so, its ack is not used as an RTT sample (Karn's algorithm)
+        boolean isFiltered; // if so, a request may be for what it omits
         int attempts;
 
         InFlight(int bytes, boolean isLarge, long sentNanos, boolean isRequested) {

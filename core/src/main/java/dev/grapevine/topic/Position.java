@@ -8,7 +8,7 @@ import dev.grapevine.wire.Fields;
  * control counts bytes.
  *
  * @param number of the batch that ends here; the first is 1
- * @param sequence of the last message before this point
+ * @param sequence the number of messages before this point, on all topics
  * @param offset the sum of {@link Batch#weight} up to this point
  */
 public record Position(long number, long sequence, long offset) implements Encodable {

@@ -3,30 +3,33 @@ package dev.grapevine.topic;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.topic.TopicCommand.Delivery;
 import dev.grapevine.topic.TopicContext.Task;
 import dev.grapevine.topic.TopicMessage.Report;
-import dev.grapevine.transfer.Content;
+import dev.grapevine.wire.Hash;
+import dev.grapevine.wire.Wire;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
-/** Queues this node's own batches until flow control admits them, and collects delivery reports for them. */
+/** Queues this node's own messages until flow control admits them, batches them, and collects delivery reports. */
 final class PublishQueue {
-    private record Queued(long command, TopicCommand.Publish publish) {}
+    private record Queued(long command, Run run) {}
 
-    private static final class LocalTopic {
+    private static final class LocalLog {
         final PublisherLog log;
         final long startNanos;
         final Map<String, Report> reported = new LinkedHashMap<>(); // the latest of each live member, by name
         long inquireNanos = Long.MIN_VALUE; // earliest time of the next inquiry
         long lowestAsked = Long.MAX_VALUE; // the lowest batch number counted since the last inquiry
 
-        LocalTopic(PublisherLog log, long startNanos) {
+        LocalLog(PublisherLog log, long startNanos) {
             this.startNanos = startNanos;
             this.log = log;
         }
@@ -35,126 +38,145 @@ final class PublishQueue {
     private record Grant(long bytes, long atNanos) {}
 
     private static final long MAX_GRANTED_BYTES = 1 << 20;
-    private static final long GRANT_NANOS = 1_000_000_000L; // a topic that has been idle this long is not counted
+    private static final long GRANT_NANOS = 1_000_000_000L; // a log that has been idle this long is not counted
     private static final int MAX_INQUIRIES = 1_024;
 
     private final TopicContext context;
-    private final LargeMessages largeMessages;
+
     private final MessageStore store;
     private final BroadcastTree tree;
     private final Sender sender;
     private final FlowControl flow;
-    // Both by topic and settings, for any generation.
-    private final Map<PublisherId, LocalTopic> topics = new LinkedHashMap<>();
-    private final LinkedHashMap<PublisherId, ArrayDeque<Queued>> queued = new LinkedHashMap<>();
+    // Both by guarantee and retention, for any generation.
+    private final Map<PublisherId, LocalLog> locals = new LinkedHashMap<>();
+    private final LinkedHashMap<PublisherId, LinkedHashMap<String, ArrayDeque<Queued>>> queued = new LinkedHashMap<>();
     // By publisher key: the batch at which the publisher wants a delivery report.
     private final LinkedHashMap<Long, Long> pendingInquiries = new LinkedHashMap<>();
     private final LinkedHashMap<Long, Grant> grants = new LinkedHashMap<>(); // by publisher key, oldest first
     private long grantedBytes;
-    private long lastLargePublisher;
+    private final long firstGeneration;
 
-    PublishQueue(
-            TopicContext context,
-            LargeMessages largeMessages,
-            MessageStore store,
-            BroadcastTree tree,
-            Sender sender,
-            FlowControl flow) {
+    PublishQueue(TopicContext context, MessageStore store, BroadcastTree tree, Sender sender, FlowControl flow) {
         this.context = context;
-        this.largeMessages = largeMessages;
+
         this.store = store;
         this.tree = tree;
         this.sender = sender;
         this.flow = flow;
+        firstGeneration = context.generation;
     }
 
     void publish(long command, TopicCommand.Publish publish) {
         Guarantee guarantee = publish.guarantee();
         int retentionMillis = guarantee.isReliable() ? publish.retentionMillis() : 0;
-        PublisherId key = new PublisherId(publish.topic(), context.self, 0, guarantee, retentionMillis);
-        if (publish.isOnCredit()) publishNow(topic(key, publish), command, publish);
-        else queued.computeIfAbsent(key, absent -> new ArrayDeque<>()).add(new Queued(command, publish));
+        PublisherId key = new PublisherId(context.self, 0, guarantee, retentionMillis);
+        Run first = publish.runs().getFirst();
+        if (publish.isOnCredit()) {
+            publishNow(local(key, first), List.of(command), publish.runs());
+            return;
+        }
+        if (publish.runs().size() > 1) throw new IllegalArgumentException("only a single run can wait for credit");
+        Wire.checkName("topic name", first.topic(), Run.MAX_TOPIC_BYTES);
+        if (first.messages().bytes().length > TopicMessage.MAX_BYTES)
+            throw new CommandRejectedException(
+                    RejectionReason.TOO_LARGE, "a message has at most " + TopicMessage.MAX_BYTES + " bytes");
+        queued.computeIfAbsent(key, absent -> new LinkedHashMap<>())
+                .computeIfAbsent(first.topic(), absent -> new ArrayDeque<>(1))
+                .add(new Queued(command, first));
     }
 
     private static PublisherId keyOf(PublisherId publisher) {
-        return publisher.withGeneration(0, 1);
+        return publisher.withGeneration(0, false);
     }
 
-    /** Returns the topic that a batch continues, or starts one in the current generation. */
-    private LocalTopic topic(PublisherId key, TopicCommand.Publish next) {
-        LocalTopic topic = topics.get(key);
-        if (topic != null && context.logs.get(topic.log.key) == topic.log) return topic;
-        if (topic != null) context.generation++; // its log was evicted, but peers may remember the numbers
-        PublisherId publisher = key.withGeneration(context.generation, Math.max(1, next.firstSequence()));
-        topic = new LocalTopic(store.open(publisher, context.nowNanos), context.nowNanos);
-        topics.put(key, topic);
-        return topic;
+    /** Returns the log that a batch continues, or starts one in the current generation. */
+    private LocalLog local(PublisherId key, Run next) {
+        LocalLog local = locals.get(key);
+        if (local != null && context.logs.get(local.log.key) == local.log) return local;
+        if (local != null) context.generation++; // its log was evicted, but peers may remember the numbers
+        PublisherId publisher = key.withGeneration(
+                context.generation, context.generation != firstGeneration && next.firstSequence() != 0);
+        local = new LocalLog(store.open(publisher, context.nowNanos), context.nowNanos);
+        locals.put(key, local);
+        return local;
     }
 
     boolean isEmpty() {
         return queued.isEmpty();
     }
 
-    /** Publishes the waiting batches that flow control allows. Topics take turns. */
+    /** Publishes the waiting messages that flow control allows. Logs take turns. */
     void drain() {
         for (int blocked = 0; blocked < queued.size(); ) {
-            Map.Entry<PublisherId, ArrayDeque<Queued>> entry = queued.pollFirstEntry();
-            ArrayDeque<Queued> waiting = entry.getValue();
-            TopicCommand.Publish publish = waiting.element().publish;
-            LocalTopic topic = topic(entry.getKey(), publish);
-            boolean isReady = creditBytes(topic) > 0 && hasRoom(topic.log, publish);
-            if (isReady) publishNow(topic, waiting.remove().command, publish);
+            var entry = queued.pollFirstEntry();
+            LinkedHashMap<String, ArrayDeque<Queued>> waiting = entry.getValue();
+            LocalLog local =
+                    local(entry.getKey(), waiting.firstEntry().getValue().element().run);
+            boolean isReady = creditBytes(local) > 0 && publishNext(local, waiting);
             blocked = isReady ? 0 : blocked + 1;
             if (!waiting.isEmpty()) queued.put(entry.getKey(), waiting);
         }
         if (!queued.isEmpty()) context.setIfUnset(Task.DRAIN, context.nowNanos + context.settings.ackDelayNanos());
     }
 
-    // Flow control protects the large messages of one reliable topic from each other, but not those of several.
-    private boolean hasRoom(PublisherLog log, TopicCommand.Publish publish) {
-        return publish.large() == null
-                || log.isReliable() && log.key == lastLargePublisher
-                || largeMessages.hasRoom(publish.messages().bytes().length);
+    /** Publishes one batch, for which the topics take turns. Returns false if all of them are paused. */
+    private boolean publishNext(LocalLog local, LinkedHashMap<String, ArrayDeque<Queued>> waiting) {
+        Set<Long> paused = flow.paused(local.log);
+        List<Long> commands = new ArrayList<>();
+        List<Run> runs = new ArrayList<>();
+        int bytes = 0;
+        for (int turns = waiting.size(); turns > 0; turns--) {
+            ArrayDeque<Queued> queue = waiting.firstEntry().getValue();
+            Run run = queue.element().run;
+            if (!paused.contains(Hash.of(run.topic()))) {
+                bytes += run.maxSizeBytes();
+                if (bytes > Messages.MAX_BATCH_BYTES && !runs.isEmpty()) break;
+                commands.add(queue.remove().command);
+                runs.add(
+                        run.firstSequence() != 0
+                                ? run
+                                : new Run(run.topic(), local.log.sequences.next(run.topic()), run.messages()));
+            }
+            waiting.pollFirstEntry();
+            if (!queue.isEmpty()) waiting.put(run.topic(), queue);
+        }
+        if (!runs.isEmpty()) publishNow(local, commands, runs);
+        return !runs.isEmpty();
     }
 
     /**
-     * Returns how much the application may accept without asking. That bypasses the links' windows, so a topic gets at
+     * Returns how much the application may accept without asking. That bypasses the links' windows, so a log gets at
      * most half of what the recent grants of the others have left of one budget.
      */
-    private long grantCredit(LocalTopic topic) {
-        Grant replaced = grants.remove(topic.log.key);
+    private long grantCredit(LocalLog local) {
+        Grant replaced = grants.remove(local.log.key);
         if (replaced != null) grantedBytes -= replaced.bytes;
         while (!grants.isEmpty() && context.nowNanos - grants.firstEntry().getValue().atNanos > GRANT_NANOS)
             grantedBytes -= grants.pollFirstEntry().getValue().bytes;
         long budgetBytes = Math.min(MAX_GRANTED_BYTES, context.settings.windowBytes() / 2);
-        long bytes = Math.clamp(creditBytes(topic), 0, (budgetBytes - grantedBytes) / 2);
-        if (bytes > 0) grants.put(topic.log.key, new Grant(bytes, context.nowNanos));
+        long bytes = Math.clamp(creditBytes(local), 0, (budgetBytes - grantedBytes) / 2);
+        if (bytes > 0) grants.put(local.log.key, new Grant(bytes, context.nowNanos));
         grantedBytes += bytes;
         return bytes;
     }
 
-    private void publishNow(LocalTopic topic, long command, TopicCommand.Publish publish) {
-        PublisherLog log = topic.log;
-        Content large = publish.large();
-        if (large != null) {
-            largeMessages.store(large, context.nowNanos + log.publisher.windowNanos());
-            lastLargePublisher = log.key;
-        }
-        Batch batch = Batch.after(log.contiguous(), publish.messages(), large == null ? null : large.id());
+    private void publishNow(LocalLog local, List<Long> commands, List<Run> runs) {
+        PublisherLog log = local.log;
+        Batch batch = Batch.after(log.contiguous(), Runs.of(runs));
         Address self = context.node().self().address();
         tree.precomputeTree(log);
         store.retain(log, new PublisherLog.Retained(batch, 0, self, true, context.nowNanos, context.nowNanos));
-        context.published += publish.messages().count();
+        context.published += batch.runs().count();
         tree.forward(log, batch.number(), null);
-        long creditBytes = grantCredit(topic);
-        context.effects.add(
-                new Effect.Complete<>(command, new TopicCommand.Published(log.publisher, batch.end(), creditBytes)));
+        var published = new TopicCommand.Published(
+                log.publisher, batch.end(), grantCredit(local), List.copyOf(flow.paused(log)));
+        for (long command : commands) context.effects.add(new Effect.Complete<>(command, published));
         store.deliver(log, batch.number());
     }
 
-    /** Returns how much may be published on a topic now; zero or less if it must wait. */
-    private long creditBytes(LocalTopic topic) {
-        PublisherLog log = topic.log;
+    /** Returns how much may be published on a log now; zero or less if it must wait. */
+    private long creditBytes(LocalLog local) {
+        PublisherLog log = local.log;
         int children = 0;
         int withRoom = 0;
         for (PublisherLog.Link link : log.links()) {
@@ -165,7 +187,7 @@ final class PublishQueue {
         boolean awaitsTree = children == 0
                 && log.highest > 0
                 && !context.neighbors.isEmpty()
-                && context.nowNanos - topic.startNanos
+                && context.nowNanos - local.startNanos
                         < context.adaptiveTimeout(16 * context.settings.ackTimeoutNanos());
         // Reliable batches can wait for a slower child, within its limit. Best-effort ones would be evicted.
         boolean awaitsLinks = log.isReliable() ? withRoom == 0 && children > 0 : withRoom < children;
@@ -175,22 +197,22 @@ final class PublishQueue {
     /** Switches to a new generation, after this node's was superseded or used by another process. */
     void onNewGeneration(long generation) {
         context.generation = Math.max(context.generation + 1, generation);
-        for (LocalTopic topic : topics.values()) topic.log.local = false; // a clone of this process may continue it
-        topics.clear();
+        for (LocalLog local : locals.values()) local.log.local = false; // a clone of this process may continue it
+        locals.clear();
     }
 
-    /** Removes topics whose logs have expired. Their next batches start at 1 in a new generation. */
+    /** Removes the logs that have expired. Their next batches start at 1 in a new generation. */
     void sweep() {
-        if (topics.values().removeIf(topic -> context.logs.get(topic.log.key) != topic.log)) context.generation++;
+        if (locals.values().removeIf(local -> context.logs.get(local.log.key) != local.log)) context.generation++;
     }
 
     // ---- reports
 
     void countDeliveries(long command, TopicCommand.CountDeliveries request) {
-        LocalTopic topic = topics.get(keyOf(request.publisher()));
-        if (topic == null
-                || !topic.log.publisher.equals(request.publisher())
-                || !topic.log.retained.containsKey(request.number())) {
+        LocalLog local = locals.get(keyOf(request.publisher()));
+        if (local == null
+                || !local.log.publisher.equals(request.publisher())
+                || !local.log.retained.containsKey(request.number())) {
             context.effects.add(
                     new Effect.Reject<>(command, RejectionReason.EXPIRED, "the message is no longer retained"));
             return;
@@ -200,18 +222,18 @@ final class PublishQueue {
         for (Member member : context.node().freshSnapshot().members()) {
             if (!member.isLive() || member.name().equals(context.self)) continue;
             members++;
-            Report report = topic.reported.get(member.name());
+            Report report = local.reported.get(member.name());
             if (report == null || report.first() > request.number() || report.last() < request.number())
                 missing.add(member.name());
         }
         Delivery delivery = new Delivery(members, missing, context.node().isJoining());
         context.effects.add(new Effect.Complete<>(command, delivery));
         if (missing.isEmpty()) return;
-        topic.lowestAsked = Math.min(topic.lowestAsked, request.number());
-        if (context.nowNanos < topic.inquireNanos) return;
-        topic.inquireNanos = context.nowNanos + context.settings.ackTimeoutNanos();
-        context.effects.add(new Effect.Broadcast<>(new TopicMessage.Inquire(topic.log.key, topic.lowestAsked)));
-        topic.lowestAsked = Long.MAX_VALUE;
+        local.lowestAsked = Math.min(local.lowestAsked, request.number());
+        if (context.nowNanos < local.inquireNanos) return;
+        local.inquireNanos = context.nowNanos + context.settings.ackTimeoutNanos();
+        context.effects.add(new Effect.Broadcast<>(new TopicMessage.Inquire(local.log.key, local.lowestAsked)));
+        local.lowestAsked = Long.MAX_VALUE;
     }
 
     void onInquiry(TopicMessage.Inquire inquiry) {
@@ -228,7 +250,7 @@ final class PublishQueue {
     void report(PublisherLog log) {
         Long number = pendingInquiries.isEmpty() || log.local ? null : pendingInquiries.get(log.key);
         if (number == null) return;
-        long low = largeMessages.completeUpTo(log);
+        long low = log.completeUpTo();
         Member publisher = context.node().member(log.publisher.origin());
         if (low < number || publisher == null) return;
         pendingInquiries.remove(log.key);
@@ -239,22 +261,22 @@ final class PublishQueue {
 
     void onReport(Report report) {
         PublisherLog log = context.logs.get(report.publisher());
-        LocalTopic topic = log == null ? null : topics.get(keyOf(log.publisher));
+        LocalLog local = log == null ? null : locals.get(keyOf(log.publisher));
         Member member = context.node().member(report.member());
         // A report may arrive after its sender has failed or restarted.
-        if (topic == null
-                || topic.log != log
+        if (local == null
+                || local.log != log
                 || member == null
                 || !member.isLive()
                 || member.generation() != report.generation()) return;
         long last = Math.min(report.last(), log.highest);
-        topic.reported.merge(
+        local.reported.merge(
                 member.name(),
                 new Report(log.key, member.name(), member.generation(), report.first(), last),
                 (older, newer) -> newer.last() >= older.last() ? newer : older);
     }
 
     void onLeft(String member) {
-        for (LocalTopic topic : topics.values()) topic.reported.remove(member);
+        for (LocalLog local : locals.values()) local.reported.remove(member);
     }
 }

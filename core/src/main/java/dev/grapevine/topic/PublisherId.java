@@ -7,18 +7,15 @@ import dev.grapevine.wire.Wire;
 import java.util.List;
 
 /**
- * Identifies one process's sequence of messages on one topic.
+ * Identifies one process's sequence of batches with one guarantee and retention, on any topics.
  *
- * @param topic 1 to {@value #MAX_TOPIC_BYTES} bytes of UTF-8
  * @param origin the publisher's name, 1 to {@value #MAX_ORIGIN_BYTES} bytes of UTF-8
  * @param generation of that publisher, {@code >= 0}; greater in each new process
  * @param retentionMillis how long every node retains a message for repair, {@code 0..MAX_RETENTION_MILLIS}
- * @param firstSequence of its first message: 1, unless it continues the numbering of an earlier generation
+ * @param isContinued whether topics may continue the numbering of an earlier generation, rather than start at 1
  */
 public record PublisherId(
-        String topic, String origin, long generation, Guarantee guarantee, int retentionMillis, long firstSequence) {
-    /** Maximum size in bytes of a topic's name. */
-    public static final int MAX_TOPIC_BYTES = 128;
+        String origin, long generation, Guarantee guarantee, int retentionMillis, boolean isContinued) {
 
     /** Maximum size in bytes of a publisher's name. */
     public static final int MAX_ORIGIN_BYTES = 128;
@@ -30,11 +27,7 @@ public record PublisherId(
     private static final long BEST_EFFORT_NANOS = 30_000_000_000L;
 
     public PublisherId {
-        int bytes = Wire.utf8Size(topic);
-        if (bytes < 1 || bytes > MAX_TOPIC_BYTES)
-            throw new IllegalArgumentException(
-                    "topic name must be 1 to " + MAX_TOPIC_BYTES + " bytes of UTF-8: " + bytes);
-        bytes = Wire.utf8Size(origin);
+        int bytes = Wire.utf8Size(origin);
         if (bytes < 1 || bytes > MAX_ORIGIN_BYTES)
             throw new IllegalArgumentException(
                     "publisher name must be 1 to " + MAX_ORIGIN_BYTES + " bytes of UTF-8: " + bytes);
@@ -45,8 +38,8 @@ public record PublisherId(
     }
 
     /** Creates an id whose messages are numbered from 1. */
-    public PublisherId(String topic, String origin, long generation, Guarantee guarantee, int retentionMillis) {
-        this(topic, origin, generation, guarantee, retentionMillis, 1);
+    public PublisherId(String origin, long generation, Guarantee guarantee, int retentionMillis) {
+        this(origin, generation, guarantee, retentionMillis, false);
     }
 
     /** Returns how long members retain a message after its publication. */
@@ -54,32 +47,27 @@ public record PublisherId(
         return guarantee.isReliable() ? Math.max(retentionMillis, 1_000) * 1_000_000L : BEST_EFFORT_NANOS;
     }
 
-    /** Returns a copy with a different generation, which starts at {@code firstSequence}. */
-    PublisherId withGeneration(long generation, long firstSequence) {
-        return new PublisherId(topic, origin, generation, guarantee, retentionMillis, firstSequence);
+    /** Returns a copy with a different generation. */
+    PublisherId withGeneration(long generation, boolean isContinued) {
+        return new PublisherId(origin, generation, guarantee, retentionMillis, isContinued);
     }
 
     PublisherId visitFields(Fields f) {
-        String visitedTopic = f.string(topic, 1, MAX_TOPIC_BYTES);
+
         String visitedOrigin = f.string(origin, 1, MAX_ORIGIN_BYTES);
         long visitedGeneration = f.varint(generation, 0, TopicMessage.MAX_NUMBER);
         Guarantee visitedGuarantee = f.enumValue(guarantee, GUARANTEES);
         int visitedRetention = f.varint(retentionMillis, 0, MAX_RETENTION_MILLIS);
-        long visitedFirst = f.varint(firstSequence, 1, TopicMessage.MAX_NUMBER);
+        boolean visitedContinued = f.flag(isContinued);
         return f.isReading()
                 ? new PublisherId(
-                        visitedTopic,
-                        visitedOrigin,
-                        visitedGeneration,
-                        visitedGuarantee,
-                        visitedRetention,
-                        visitedFirst)
+                        visitedOrigin, visitedGeneration, visitedGuarantee, visitedRetention, visitedContinued)
                 : this;
     }
 
     /** Returns the 64-bit hash that identifies this publisher on the wire. */
     public long key() {
-        long publisher = Hash.join(Hash.of(topic), Hash.join(Hash.of(origin), generation));
+        long publisher = Hash.join(Hash.of(origin), generation);
         return Hash.join(publisher, 4L * retentionMillis + guarantee.ordinal());
     }
 }

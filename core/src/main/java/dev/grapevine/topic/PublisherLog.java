@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class PublisherLog {
     /** A retained batch, and how it came here. */
     static final class Retained {
-        final Batch data;
+        Batch data;
+        boolean isDelivered;
+        boolean isGivenUp; // no member has supplied the bodies that it omits
+
         final int hops;
         final Address from;
         final boolean pushed;
@@ -51,6 +54,7 @@ final class PublisherLog {
         final Address peer;
         final NeighborWindow window = new NeighborWindow();
         boolean child; // eager push if true, otherwise lazy announcements
+        TopicFilter interest = TopicFilter.ALL; // what a child wants pushed
         boolean unannounced = true; // nothing was announced yet
         int hops = -1; // hop count of its newest lazy announcement
         private long contiguousUpTo; // the neighbor has every batch up to this number
@@ -81,11 +85,9 @@ final class PublisherLog {
         long prunedNanos = Long.MIN_VALUE;
     }
 
-    /** Where a batch starts and ends. */
-    private record Span(Position start, Position end) {}
-
-    /** Messages {@code first..last}. */
-    record Sequences(long first, long last) {}
+    /** Where a batch starts and ends, and its headers unless they were too large to outlast it. */
+    private record Span(
+            Position start, Position end, @Nullable Runs headers) {}
 
     /** How far beyond a gap batches are accepted. This bounds memory if a batch never arrives. */
     static final int MAX_AHEAD = 8192;
@@ -96,13 +98,19 @@ final class PublisherLog {
     final PublisherId publisher;
     final long key;
     boolean local; // published by this process
+    boolean isAdopted; // from a member that leaves, so this node needs all its topics
+    boolean isFiltered; // a parent may omit topics
+    final TopicSequences sequences;
     final TreeMap<Long, Retained> retained = new TreeMap<>();
+    final TreeMap<Long, Backfill.Request> incomplete = new TreeMap<>(); // retained without a topic that is needed
+
     private final TreeMap<Long, Span> outOfOrder = new TreeMap<>(); // batches seen beyond the first gap
     private final ArrayList<Link> links = new ArrayList<>(0); // few, so a search is faster than a map
     // Every batch up to here was seen or skipped; the start until the oldest retained batch is known.
     private Position contiguous;
     private long endOffset; // of the newest batch received
     long reportedLimit; // in the last ack to the parent
+    List<Long> reportedPaused = List.of(); // likewise
     long updateOffset = Long.MAX_VALUE; // from here on the parent needs a higher one
     long skippedUpTo; // the highest batch number that was given up without its payload
     private long watermark; // cached result of watermarkAt
@@ -130,13 +138,14 @@ final class PublisherLog {
 
     long highestPushed; // newest pushed best-effort batch; gaps before it were requested
 
-    PublisherLog(PublisherId publisher, boolean local, long nowNanos, long publishedNanos, long sinceNanos) {
-        this.sinceNanos = sinceNanos;
+    PublisherLog(TopicContext context, PublisherId publisher, long publishedNanos) {
+        sinceNanos = context.evictedBeforeNanos;
+        sequences = new TopicSequences(context, publisher);
         this.publisher = publisher;
         key = publisher.key();
-        contiguous = new Position(0, publisher.firstSequence() - 1, 0);
-        this.local = local;
-        touchedNanos = nowNanos;
+        contiguous = new Position(0, 0, 0);
+        local = context.isLocal(publisher);
+        touchedNanos = context.nowNanos;
         newestNanos = publishedNanos;
         evictedNanos = publishedNanos;
     }
@@ -163,6 +172,11 @@ final class PublisherLog {
     /** Returns the {@link Position#offset} at which the newest batch ends. */
     long endOffset() {
         return endOffset;
+    }
+
+    /** Like {@link #contiguousUpTo}, but ends before a batch that lacks a topic which this node needs. */
+    long completeUpTo() {
+        return incomplete.isEmpty() ? contiguousUpTo() : Math.min(contiguousUpTo(), incomplete.firstKey() - 1);
     }
 
     boolean hasSeen(long number) {
@@ -194,8 +208,10 @@ final class PublisherLog {
         if (number > highestReceived) endOffset = batch.end().offset();
         highest = Math.max(highest, number);
         highestReceived = Math.max(highestReceived, number);
-        if (number == contiguousUpTo() + 1) contiguous = batch.end();
-        else outOfOrder.put(number, new Span(batch.start(), batch.end()));
+        if (number == contiguousUpTo() + 1) advanceOver(new Span(contiguous, batch.end(), batch.runs()));
+        else
+            outOfOrder.put(
+                    number, new Span(batch.start(), batch.end(), batch.runs().filter(bucket -> false)));
         // Best effort does not repair old gaps, so skip them.
         if (!isReliable() && outOfOrder.size() > REORDER_WINDOW)
             contiguous = outOfOrder.firstEntry().getValue().start;
@@ -204,7 +220,20 @@ final class PublisherLog {
 
     private void advanceContiguous() {
         while (!outOfOrder.isEmpty() && outOfOrder.firstKey() == contiguousUpTo() + 1)
-            contiguous = outOfOrder.pollFirstEntry().getValue().end;
+            advanceOver(outOfOrder.pollFirstEntry().getValue());
+    }
+
+    private void advanceOver(Span batch) {
+        contiguous = batch.end;
+        if (batch.headers == null) sequences.onSkipped(batch.end.sequence() - batch.start.sequence(), contiguousUpTo());
+        else if (isReliable() || local) sequences.onBatch(contiguousUpTo(), batch.headers);
+    }
+
+    /** Stops retaining a batch. */
+    void remove(Batch batch) {
+        retained.remove(batch.number());
+        if (batch.runs().headers().length > Batch.OVERHEAD_BYTES)
+            outOfOrder.replace(batch.number(), new Span(batch.start(), batch.end(), null));
     }
 
     /** Notes that a peer claims to have this batch. */
@@ -229,32 +258,35 @@ final class PublisherLog {
         skippedUpTo = Math.min(skippedUpTo, highest);
     }
 
-    /** Returns the messages of the missing batches up to {@code last}. */
-    List<Sequences> missingUpTo(Position last) {
-        List<Sequences> missing = new ArrayList<>();
-        long first = contiguous.sequence() + 1;
-        for (Span seen : outOfOrder.headMap(last.number(), true).values()) {
-            if (first <= seen.start.sequence()) missing.add(new Sequences(first, seen.start.sequence()));
-            first = seen.end.sequence() + 1;
-        }
-        if (first <= last.sequence()) missing.add(new Sequences(first, last.sequence()));
+    /** Returns the number of messages in the missing batches up to {@code last}. */
+    long missingUpTo(Position last) {
+        long missing = last.sequence() - contiguous.sequence();
+        for (Span seen : outOfOrder.headMap(last.number(), true).values())
+            missing -= seen.end.sequence() - seen.start.sequence();
         return missing;
     }
 
-    /** Skips all missing batches up to {@code last}. */
-    void skipTo(Position last) {
+    /** Skips all missing batches up to {@code last}, of which a peer may know where topics end. */
+    void skipTo(Position last, List<TopicMessage.TopicEnd> ends) {
         long lastMissing = last.number();
         while (outOfOrder.containsKey(lastMissing)) lastMissing--;
         if (lastMissing > contiguousUpTo()) skippedUpTo = Math.max(skippedUpTo, lastMissing);
         highest = Math.max(highest, last.number());
+        while (!outOfOrder.isEmpty() && outOfOrder.firstKey() <= last.number())
+            advanceOver(outOfOrder.pollFirstEntry().getValue());
+        for (TopicMessage.TopicEnd end : ends) if (end.number() <= last.number()) sequences.onEnd(end);
         if (last.number() > contiguousUpTo()) contiguous = last;
-        outOfOrder.headMap(last.number(), true).clear();
         advanceContiguous();
     }
 
     /** Returns whether this node received the batch just before its first gap, so that its subscribers see a hole. */
     boolean gapFollowsMessage() {
         return contiguousUpTo() > skippedUpTo;
+    }
+
+    /** Returns whether this node has given batches up, and the next one exists and may still arrive. */
+    boolean awaitsBatchAfterLoss() {
+        return !gapFollowsMessage() && Math.max(highest, highestAdvertised) > contiguousUpTo() && !retained.isEmpty();
     }
 
     /** Returns the runs of retained batches beyond the first gap that arrived by {@code nanos}, each at most so long. */
@@ -353,6 +385,7 @@ final class PublisherLog {
     void clearTree() {
         links.clear();
         links.trimToSize();
+        isFiltered = false;
         parent = null;
     }
 

@@ -9,11 +9,14 @@ import dev.grapevine.topic.TopicMessage.Available;
 import dev.grapevine.topic.TopicMessage.Payload;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /** Sends batches to peers by eager push, lazy announcement or on request, within each link's window, and retries. */
 final class Sender {
+    // Smaller batches arrive often enough to show that a link is moving.
+    private static final int SLOW_BATCH_BYTES = Messages.MAX_BATCH_BYTES + 1_024;
     private static final int MAX_ANNOUNCED = 64;
     private static final int MAX_LAZY_RANGE = TopicMessage.MAX_ENTRIES / 4;
     private static final int MAX_SERVED = 256; // batches per request
@@ -49,7 +52,11 @@ final class Sender {
             context.send(
                     to,
                     new TopicMessage.Gone(
-                            log.publisher, evicted, context.ageMillis(log.evictedNanos), suspendedMillis));
+                            log.publisher,
+                            evicted,
+                            context.ageMillis(log.evictedNanos),
+                            suspendedMillis,
+                            log.sequences.endsUpTo(evicted.number())));
         }
         PeerLink link = context.peer(to);
         int served = 0;
@@ -62,11 +69,11 @@ final class Sender {
             }
             BatchId id = new BatchId(log.key, batch.data.number());
             PeerLink.InFlight pending = link.inFlight().get(id);
-            if (pending == null) {
+            if (pending == null || pending.isFiltered) {
                 link.queueRequest(id);
             } else if (context.nowNanos >= pending.resendNanos) {
                 pending.isRetried = true;
-                transmit(log, batch, link, pending, true);
+                transmit(log, batch, batch.data.runs(), link, pending, true);
             }
         }
         sendQueued(link);
@@ -81,7 +88,10 @@ final class Sender {
             if (!next.isRequested()
                     && (!log.pushesTo(link.address) || log.firstUnknown(link.address, number, number) > number))
                 continue;
-            int bytes = batch.data.inlineBytes();
+            Runs runs = batch.data.runs();
+            TopicFilter interest = next.isRequested() ? TopicFilter.ALL : log.link(link.address).interest;
+            if (!interest.equals(TopicFilter.ALL)) runs = runs.filter(interest::contains);
+            int bytes = runs.presentBytes();
             PeerLink.InFlight pending = new PeerLink.InFlight(
                     bytes, bytes > context.node().maxDatagramBytes(), context.nowNanos, next.isRequested());
             long timeoutNanos =
@@ -89,7 +99,8 @@ final class Sender {
             pending.dueNanos = context.nowNanos
                     + context.adaptiveTimeout(timeoutNanos)
                     + (pending.isLarge ? reliableAllowanceNanos(bytes) : 0);
-            transmit(log, batch, link, pending, next.isRequested());
+            pending.isFiltered = !next.isRequested() && runs.lacks(TopicFilter.ALL);
+            transmit(log, batch, runs, link, pending, next.isRequested());
             link.add(next.id(), pending);
             if (pending.dueNanos < link.retryNanos) retryAt(link, pending.dueNanos);
         }
@@ -98,24 +109,44 @@ final class Sender {
     private void transmit(
             PublisherLog log,
             PublisherLog.Retained batch,
+            Runs runs,
             PeerLink link,
             PeerLink.InFlight pending,
             boolean isRequested) {
         PublisherLog.Link treeLink = isRequested ? null : log.linkOrNull(link.address);
         PublisherId publisher = treeLink != null && treeLink.hasAcked() ? null : log.publisher;
         int age = context.ageMillis(batch.publishedNanos - batch.suspendedNanos);
-        Payload payload = new Payload(log.key, publisher, batch.hops, age, isRequested, batch.data);
+        Payload payload =
+                new Payload(log.key, publisher, batch.hops, age, isRequested, new Batch(batch.data.end(), runs));
         boolean isReliable = context.send(link.address, payload, link.isStreaming(log.key, context.nowNanos));
         long transitNanos =
                 (isRequested ? context.settings.requestTimeoutNanos() : context.settings.ackDelayNanos()) / 2;
         pending.resendNanos = context.nowNanos
                 + (isReliable ? reliableAllowanceNanos(pending.bytes) : context.withDelay(transitNanos));
+        if (pending.bytes > SLOW_BATCH_BYTES)
+            context.setNoLater(Task.REPORT_TRANSIT, context.nowNanos + context.settings.ackDelayNanos());
         if (isRequested) batch.addHolder(link.address);
+    }
+
+    /** Tells peers of the large batches that are still on their way. A second copy would only slow the link down further. */
+    void reportTransit() {
+        for (PeerLink link : context.peers.values()) {
+            Map<Long, Long> firstByPublisher = new LinkedHashMap<>();
+            link.inFlight().forEach((id, pending) -> {
+                if (pending.bytes > SLOW_BATCH_BYTES && context.nowNanos < pending.resendNanos)
+                    firstByPublisher.merge(id.publisher(), id.number(), Math::min);
+            });
+            firstByPublisher.forEach(
+                    (publisher, first) -> context.send(link.address, new TopicMessage.InTransit(publisher, first, 0)));
+            if (!firstByPublisher.isEmpty())
+                context.setIfUnset(Task.REPORT_TRANSIT, context.nowNanos + context.settings.announceIntervalNanos());
+        }
     }
 
     // Returns the extra timeout for a batch that goes reliably, so that the transport retransmits it.
     private static long reliableAllowanceNanos(int bytes) {
-        return 5_000_000_000L + bytes * 4_000L;
+        // The receiver of a large one waits as long, which lets a whole window pass at 500 kbit/s.
+        return 5_000_000_000L + (bytes > SLOW_BATCH_BYTES ? PeerLink.WINDOW_BYTES * 16_000L : bytes * 4_000L);
     }
 
     private void retryAt(PeerLink link, long nanos) {

@@ -2,9 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.transfer.Content;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The application's commands about topics. */
 public sealed interface TopicCommand extends Command {
@@ -13,41 +11,28 @@ public sealed interface TopicCommand extends Command {
      * wait.
      *
      * @param retentionMillis how long members retain it for repair; ignored for best effort
-     * @param firstSequence 0 for the next one. Otherwise the caller has numbered and accepted the messages on {@link
-     *     Published#creditBytes credit}, so they are sent at once and never rejected
-     * @param large a single message above {@link TopicMessage#MAX_BYTES} with its chunk hashes
+     * @param runs one, or on credit as many as fit {@link Messages#MAX_BATCH_BYTES}
+     * @param isOnCredit whether the caller has accepted the messages on {@link Published#creditBytes credit}, so that they are
+     *     sent at once and never rejected
      */
-    record Publish(
-            String topic,
-            Guarantee guarantee,
-            int retentionMillis,
-            long firstSequence,
-            Messages messages,
-            @Nullable Content large)
+    record Publish(Guarantee guarantee, int retentionMillis, List<Run> runs, boolean isOnCredit)
             implements TopicCommand {
-        /** Publishes one message. Hashes a large one, on the caller's thread. */
+        /** Publishes one message, with the topic's next sequence number. */
         public Publish(String topic, Guarantee guarantee, int retentionMillis, byte[] bytes) {
-            this(
-                    topic,
-                    guarantee,
-                    retentionMillis,
-                    0,
-                    Messages.of(bytes),
-                    bytes.length > TopicMessage.MAX_BYTES ? Content.of(bytes) : null);
-        }
-
-        /** Returns whether the caller has already accepted the messages. */
-        public boolean isOnCredit() {
-            return firstSequence != 0;
+            this(guarantee, retentionMillis, List.of(new Run(topic, 0, Messages.of(bytes))), false);
         }
     }
+
+    /** Replaces the topics that this node gets {@link TopicEvent}s for. At first it gets all. */
+    record Subscribe(TopicFilter topics) implements TopicCommand {}
 
     /**
      * Identifies a published batch on every node.
      *
-     * @param creditBytes how much more the caller may accept on this topic without asking, {@code >= 0}
+     * @param creditBytes how much more the caller may accept with these options without asking, {@code >= 0}
+     * @param paused the hash of each topic that the credit is not valid for
      */
-    record Published(PublisherId publisher, Position end, long creditBytes) {}
+    record Published(PublisherId publisher, Position end, long creditBytes, List<Long> paused) {}
 
     /**
      * Makes the reliable publishers of a topic wait, because a subscriber's queue is filling. Ends with {@link Resume},

@@ -32,6 +32,12 @@ final class TopicContext {
         /** Probes the neighbors that hold a publisher back. */
         record Probe(long publisher) implements Timer {}
 
+        /** Continues the repair of incomplete batches. */
+        record Backfill(long publisher) implements Timer {}
+
+        /** Ends the wait for the topics of lost messages. */
+        record Attribute(TopicSequences sequences) implements Timer {}
+
         /** Reminds a member of publishers with messages since {@code sinceNanos}; repeats after {@code waitNanos}. */
         record Remind(String member, long sinceNanos, long waitNanos) implements Timer {}
     }
@@ -43,6 +49,8 @@ final class TopicContext {
     enum Task implements Timer {
         FLUSH_ACKS,
         FLUSH_LAZY,
+        FLUSH_INTERESTS,
+        REPORT_TRANSIT,
         SWEEP,
         DRAIN,
         COMPARE
@@ -58,6 +66,9 @@ final class TopicContext {
     long nowNanos;
     long generation; // of the messages that this node publishes from now on
     int liveMembers = 1;
+    TopicFilter subscribed = TopicFilter.ALL;
+    int trackedTopics; // in the TopicSequences of all logs
+    long progress; // grows whenever batches arrive or are given up
     long evictedBeforeNanos = Long.MIN_VALUE / 2; // logs idle since before then may have been evicted
     long joinedNanos = Long.MAX_VALUE; // when this node got its first neighbor
     long outboxNanos = Long.MAX_VALUE; // since when messages wait for the end of the input
@@ -151,7 +162,7 @@ final class TopicContext {
     }
 
     /**
-     * Sends a message. Content transfers always go reliably, because a lost request would cost seconds. Small messages
+     * Sends a message. Small messages
      * wait for the end of the node's input, so that those to one peer share a packet; those of anti-entropy do not, so
      * that they share the packet of a probe's ack.
      *
@@ -159,13 +170,13 @@ final class TopicContext {
      */
     boolean send(Address to, TopicMessage message, boolean reliably) {
         if (message instanceof TopicMessage.Payload payload)
-            payloadsSent += payload.batch().messages().count();
+            payloadsSent += payload.batch().runs().presentCount();
         else controlSent++;
         if (message instanceof TopicMessage.Compare || message instanceof TopicMessage.Watermarks) {
             effects.add(new Effect.Send<>(to, message));
             return false;
         }
-        if (reliably || message instanceof TopicMessage.Transfer || sizer.sizeOf(message) > node().maxDatagramBytes()) {
+        if (reliably || sizer.sizeOf(message) > node().maxDatagramBytes()) {
             PeerLink link = peers.get(to);
             if (link != null) link.flushTo(effects); // keeps the order
             effects.add(new Effect.Send<>(to, message, true));
@@ -191,6 +202,13 @@ final class TopicContext {
 
     void publish(Event event) {
         effects.add(new Effect.Publish<>(event));
+    }
+
+    /** Reports lost messages, if this node subscribes to their topic. */
+    void publishLost(PublisherId publisher, String topic, long first, long last) {
+        if (!subscribed.contains(TopicFilter.bucket(topic))) return;
+        lost += last - first + 1;
+        publish(new TopicEvent.Lost(publisher, topic, first, last));
     }
 
     // ---- adaptive timeouts

@@ -6,14 +6,21 @@ import dev.grapevine.core.Event;
 /** Events on topics. */
 public sealed interface TopicEvent extends Event {
     /**
-     * A batch of messages arrived. Each is delivered once, including this node's own.
+     * Messages arrived on a subscribed topic. Each is delivered once, including this node's own.
      *
-     * @param firstSequence of the first message, within the publisher's messages
+     * @param firstSequence of the first message, per publisher and topic
      * @param from the member that sent it; this node's own address for a local batch
      * @param hops how often it was forwarded; 0 at its publisher
      * @param atNanos delivery time on this node's monotonic clock
      */
-    record Delivered(PublisherId publisher, long firstSequence, Messages messages, Address from, int hops, long atNanos)
+    record Delivered(
+            PublisherId publisher,
+            String topic,
+            long firstSequence,
+            Messages messages,
+            Address from,
+            int hops,
+            long atNanos)
             implements TopicEvent {
         /** Returns the sequence number of the last message. */
         public long lastSequence() {
@@ -21,11 +28,30 @@ public sealed interface TopicEvent extends Event {
         }
     }
 
+    /**
+     * A batch arrived with topics that this node does not subscribe to. For tracing, like {@link Delivered}.
+     *
+     * @param headers see {@link Runs}
+     */
+    record Filtered(PublisherId publisher, byte[] headers, Address from, int hops, long atNanos) implements TopicEvent {
+        /** Returns whether the batch has this message. */
+        public boolean contains(String topic, long sequence) {
+            for (Runs.Cursor run = Runs.cursor(headers); run.next(); )
+                if (run.firstSequence() <= sequence
+                        && sequence <= run.lastSequence()
+                        && run.topic().equals(topic)) return true;
+            return false;
+        }
+    }
+
     /** A member has held a publisher back for too long. Until it catches up, it may lose messages. */
     record CutOff(PublisherId publisher, Address member) implements TopicEvent {}
 
     /** Messages {@code first..last} will not arrive, because no member retains them any more. */
-    record Lost(PublisherId publisher, long first, long last) implements TopicEvent {}
+    record Lost(PublisherId publisher, String topic, long first, long last) implements TopicEvent {}
+
+    /** So many messages will not arrive, and nobody has told this node their topics. */
+    record LostOnUnknownTopics(PublisherId publisher, long count) implements TopicEvent {}
 
     /**
      * This node was unreachable for so long that its peers no longer know which messages it missed.

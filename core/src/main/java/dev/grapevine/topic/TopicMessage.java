@@ -1,8 +1,6 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.transfer.ContentId;
-import dev.grapevine.transfer.TransferMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
@@ -19,7 +17,7 @@ public sealed interface TopicMessage extends Encodable {
     /** The hop count saturates at this value. */
     int MAX_HOPS = 255;
 
-    /** Maximum inline payload. Larger payloads are fetched separately in chunks. */
+    /** Maximum size of a message. */
     int MAX_BYTES = 1 << 20;
 
     /** Maximum number of entries in a list. */
@@ -126,8 +124,9 @@ public sealed interface TopicMessage extends Encodable {
      * A cumulative ack up to {@code low}, which includes skipped batches, and selective acks above it.
      *
      * @param limit the {@link Position#offset} below which the sender has room for new batches; 0 for best effort
+     * @param paused the hash of each topic that must wait for a subscriber
      */
-    record Acked(long publisher, long low, List<Long> selective, long limit) implements Encodable {
+    record Acked(long publisher, long low, List<Long> selective, long limit, List<Long> paused) implements Encodable {
         @Override
         public Acked visitFields(Fields f) {
             long key = f.i64(publisher);
@@ -139,7 +138,12 @@ public sealed interface TopicMessage extends Encodable {
                 last += f.varint(f.isReading() ? 1 : selective.get(i) - last, 1, MAX_NUMBER - last);
                 if (f.isReading()) visited.add(last);
             }
-            return new Acked(key, upTo, visited, f.varint(limit, 0, Position.MAX_OFFSET));
+            return new Acked(
+                    key,
+                    upTo,
+                    visited,
+                    f.varint(limit, 0, Position.MAX_OFFSET),
+                    f.list(paused, MAX_ENTRIES, 8, 0L, (topic, fields) -> f.i64(topic)));
         }
     }
 
@@ -147,7 +151,7 @@ public sealed interface TopicMessage extends Encodable {
     record Ack(List<Acked> acked) implements TopicMessage {
         @Override
         public Ack visitBody(Fields f) {
-            return new Ack(f.list(acked, MAX_ENTRIES, 10, new Acked(0, 0, List.of(), 0)));
+            return new Ack(f.list(acked, MAX_ENTRIES, 10, new Acked(0, 0, List.of(), 0, List.of())));
         }
     }
 
@@ -186,14 +190,27 @@ public sealed interface TopicMessage extends Encodable {
      * The sender has evicted the batches up to {@code last}. The newest was published {@code ageMillis} ago, or up to
      * {@code suspendedMillis} earlier if a holder's host was suspended since.
      */
-    record Gone(PublisherId publisher, Position last, int ageMillis, int suspendedMillis) implements TopicMessage {
+    record Gone(PublisherId publisher, Position last, int ageMillis, int suspendedMillis, List<TopicEnd> ends)
+            implements TopicMessage {
         @Override
         public Gone visitBody(Fields f) {
             return new Gone(
                     publisher.visitFields(f),
                     last.visitFields(f),
                     f.varint(ageMillis, 0, Integer.MAX_VALUE),
-                    f.varint(suspendedMillis, 0, Integer.MAX_VALUE));
+                    f.varint(suspendedMillis, 0, Integer.MAX_VALUE),
+                    f.list(ends, TopicSequences.MAX_IDLE, 4, new TopicEnd("-", 1, 1)));
+        }
+    }
+
+    /** The last message that the sender knows of on a topic, which was in the evicted batch {@code number}. */
+    record TopicEnd(String topic, long sequence, long number) implements Encodable {
+        @Override
+        public TopicEnd visitFields(Fields f) {
+            return new TopicEnd(
+                    f.string(topic, 1, Run.MAX_TOPIC_BYTES),
+                    f.varint(sequence, 1, MAX_NUMBER),
+                    f.varint(number, 1, MAX_NUMBER));
         }
     }
 
@@ -229,32 +246,52 @@ public sealed interface TopicMessage extends Encodable {
         }
     }
 
-    /** Transfers the content of a large message. */
-    record Transfer(TransferMessage message) implements TopicMessage {
+    /**
+     * Batches from {@code first} on are on their way over a slow link, so they need no request. Like SIP's "100 Trying", it
+     * overtakes the response.
+     *
+     * @param hops how often it was passed down the tree
+     */
+    record InTransit(long publisher, long first, int hops) implements TopicMessage {
         @Override
-        public Transfer visitBody(Fields f) {
-            return new Transfer(message.visitFields(f));
+        public InTransit visitBody(Fields f) {
+            return new InTransit(f.i64(publisher), f.varint(first, 1, MAX_NUMBER), f.varint(hops, 0, MAX_HOPS));
+        }
+    }
+
+    /** Asks the parent to push only the bodies of these topics. */
+    record Interest(long publisher, TopicFilter topics) implements TopicMessage {
+        @Override
+        public Interest visitBody(Fields f) {
+            return new Interest(f.i64(publisher), topics.visitFields(f));
         }
     }
 
     /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<Urgency> URGENCIES = List.of(Urgency.values());
-        private static final PublisherId PUBLISHER = new PublisherId("-", "-", 0, Guarantee.BEST_EFFORT, 0);
+        private static final PublisherId PUBLISHER = new PublisherId("-", 0, Guarantee.BEST_EFFORT, 0);
         private static final Position FIRST = new Position(1, 1, 0);
         private static final List<TopicMessage> ALL = List.of(
-                new Payload(0, PUBLISHER, 0, 0, false, new Batch(FIRST, Messages.of(new byte[0]), null)),
+                new Payload(
+                        0,
+                        PUBLISHER,
+                        0,
+                        0,
+                        false,
+                        new Batch(FIRST, Runs.of(List.of(new Run("-", 1, Messages.of(new byte[0])))))),
                 new Announce(Urgency.LAZY, List.of()),
                 new Want(0, 1, 1, false),
                 new Prune(0),
                 new Ack(List.of()),
                 new Compare(0, List.of()),
                 new Watermarks(List.of()),
-                new Gone(PUBLISHER, FIRST, 0, 0),
+                new Gone(PUBLISHER, FIRST, 0, 0, List.of()),
                 new Inquire(0, 1),
-                new Transfer(new TransferMessage.Absent(ContentId.NONE)),
+                new Interest(0, TopicFilter.ALL),
                 new Report(0, "-", 0, 1, 1),
-                new WindowProbe(0));
+                new WindowProbe(0),
+                new InTransit(0, 1, 0));
     }
 
     /** Visits the fields that follow the type tag. */

@@ -16,18 +16,20 @@ import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Available;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicMessage.Watermark;
-import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Objects;
-import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.function.LongPredicate;
 
 /**
  * Pub/sub over epidemic broadcast trees (Plumtree: Leitão, Pereira, Rodrigues, SRDS 2007), with one tree per publisher
  * and these additions:
  * <ul>
- *   <li>The unit is a {@link Batch} of messages, which the publisher forms and nobody else unpacks before delivery.
+ *   <li>The unit is a {@link Batch} of messages on any topics, so a topic has no log, tree or window of its own.
  * <li>Links start lazy. Each node requests a publisher's first batch from the first peer that announces it, and those
  *     requests form the tree.
  * <li>Pushes are acked cumulatively. An unacked batch is re-announced to the child, which acks or requests it. So a
@@ -36,7 +38,7 @@ import java.util.function.LongPredicate;
  * <li>A node that gets a batch by another path notifies its parent immediately. Nodes do not push to peers that are
  *     known to have a batch.
  * <li>Anti-entropy repairs whatever else was missed and serves late joiners.
- * <li>A large message travels as a content id; see {@link LargeMessages}.
+ * <li>A push omits the topics that nobody behind its link subscribes to; see {@link Interests}.
  * </ul>
  *
  * <p>Memory is bounded whatever peers send. {@link FlowControl} slows a publisher down before any member would lose messages.
@@ -45,12 +47,15 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     /** The longest that a slow member or subscriber holds a publisher back. */
     public static final long CUT_OFF_NANOS = 10_000_000_000L;
 
+    private static final int MAX_DESCRIBED_TOPICS = 16;
+
     /** Cumulative counts, of messages rather than batches. {@code payloadsReceived} includes duplicates. */
     public record Metrics(
             long published, long delivered, long payloadsSent, long payloadsReceived, long controlSent, long lost) {}
 
     final TopicContext context;
-    private final LargeMessages largeMessages;
+    private final Backfill backfill;
+    private final Interests interests;
     final MessageStore store;
     private final GapRepair gapRepair;
     private final FlowControl flow;
@@ -69,22 +74,23 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
      */
     public TopicProtocol(String self, long generation, TopicSettings settings) {
         context = new TopicContext(self, generation, settings);
-        largeMessages = new LargeMessages(context);
-        store = new MessageStore(context, largeMessages);
+        backfill = new Backfill(context);
+        interests = new Interests(context);
+        store = new MessageStore(context, backfill);
         outages = new OutageTracker(context);
-        flow = new FlowControl(context, largeMessages);
+        flow = new FlowControl(context);
         acks = new Acks(context, flow);
         gapRepair = new GapRepair(context, store, outages, flow);
         sender = new Sender(context, gapRepair);
-        tree = new BroadcastTree(context, largeMessages, store, gapRepair, sender, acks, flow);
-        publishQueue = new PublishQueue(context, largeMessages, store, tree, sender, flow);
+        tree = new BroadcastTree(context, store, gapRepair, sender, acks, flow);
+        publishQueue = new PublishQueue(context, store, tree, sender, flow);
     }
 
     @Override
     public void handle(
             Input<TopicMessage, TopicCommand> input, ProtocolContext node, List<Effect<TopicMessage>> effects) {
         context.begin(node, effects);
-        if (input instanceof Input.Tick && nextTimerNanos() > context.nowNanos) {
+        if (input instanceof Input.Tick && context.timers.nextDeadlineNanos() > context.nowNanos) {
             context.flush(); // often the only reason for a tick
             return;
         }
@@ -99,6 +105,10 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             }
             case Input.CommandReceived(long id, TopicCommand.Resume(long subscriber)) -> {
                 flow.resume(subscriber);
+                effects.add(new Effect.Complete<>(id));
+            }
+            case Input.CommandReceived(long id, TopicCommand.Subscribe(TopicFilter topics)) -> {
+                interests.subscribe(topics);
                 effects.add(new Effect.Complete<>(id));
             }
             case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change);
@@ -125,13 +135,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         }
         tick();
         publishQueue.drain();
-        for (List<LargeMessages.Completed> completed; !(completed = largeMessages.pollCompleted()).isEmpty(); ) {
-            for (LargeMessages.Completed fetch : completed) {
-                if (fetch.arrived()) store.deliver(fetch.log(), fetch.number());
-                else store.onContentLost(fetch.log(), fetch.number());
-                onProgress(fetch.log());
-            }
-        }
+
         if (input instanceof Input.Tick) context.flush();
         gapRepair.digestUntilNanos = Long.MIN_VALUE;
         gapRepair.refreshDigest();
@@ -158,7 +162,10 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     @Override
     public boolean contains(SequenceRange range) {
         PublisherLog log = context.logs.get(range.source());
-        return log != null && (log.local || log.hasSeen(range.first(), range.last()));
+        return log != null
+                && (log.local
+                        || log.hasSeen(range.first(), range.last())
+                                && log.incomplete.headMap(range.last(), true).isEmpty());
     }
 
     @Override
@@ -177,36 +184,51 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         for (PublisherLog log : context.logs.values()) {
             if (!log.isReliable() || log.retained.isEmpty()) continue;
             if (!log.publisher.origin().equals(context.self) && !adopted.test(log.key)) continue;
-            long last = largeMessages.completeUpTo(log);
+            long last = log.completeUpTo();
             if (last >= log.retained.firstKey()) ranges.add(new SequenceRange(log.key, log.retained.firstKey(), last));
         }
         return ranges;
     }
 
     @Override
+    public void adopt(SequenceRange range) {
+        PublisherLog log = context.logs.get(range.source());
+        if (log == null) return;
+        log.isAdopted = true;
+        for (PublisherLog.Retained batch : log.retained.tailMap(range.first()).values())
+            backfill.awaits(log, batch, TopicFilter.ALL);
+    }
+
+    @Override
     public long heldUpTo(SequenceRange range) {
         PublisherLog log = context.logs.get(range.source());
-        return log == null ? 0 : largeMessages.completeUpTo(log);
+        return log == null ? 0 : log.completeUpTo();
     }
 
     @Override
     public String describe(SequenceRange range) {
         PublisherLog log = Objects.requireNonNull(context.logs.get(range.source()));
-        SortedMap<Long, PublisherLog.Retained> batches = log.retained.subMap(range.first(), range.last() + 1);
-        String numbers = batches.isEmpty()
-                ? ""
-                : (batches.firstEntry().getValue().data.start().sequence() + 1) + ".."
-                        + batches.lastEntry().getValue().data.end().sequence() + " ";
-        return "messages " + numbers + "of " + log.publisher.origin() + " on topic " + log.publisher.topic();
+        Map<String, LongSummaryStatistics> topics = new LinkedHashMap<>();
+        for (PublisherLog.Retained batch :
+                log.retained.subMap(range.first(), range.last() + 1).values())
+            for (Runs.Cursor run = batch.data.runs().cursor(); run.next(); ) {
+                LongSummaryStatistics sequences =
+                        topics.computeIfAbsent(run.topic(), topic -> new LongSummaryStatistics());
+                sequences.accept(run.firstSequence());
+                sequences.accept(run.lastSequence());
+            }
+        String origin = log.publisher.origin();
+        if (topics.isEmpty() || topics.size() > MAX_DESCRIBED_TOPICS)
+            return "messages of " + origin + " on " + topics.size() + " topics";
+        StringJoiner text = new StringJoiner(", ");
+        topics.forEach((topic, sequences) -> text.add(
+                "messages " + sequences.getMin() + ".." + sequences.getMax() + " of " + origin + " on topic " + topic));
+        return text.toString();
     }
 
     @Override
     public long nextDeadlineNanos() {
-        return Math.min(context.outboxNanos, nextTimerNanos());
-    }
-
-    private long nextTimerNanos() {
-        return Math.min(context.timers.nextDeadlineNanos(), largeMessages.transfers.nextDeadlineNanos());
+        return Math.min(context.outboxNanos, context.timers.nextDeadlineNanos());
     }
 
     @Override
@@ -230,10 +252,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         context.topology.update(member, before, context.node(), context.neighbors, tree::neighborDown);
         if (context.joinedNanos == Long.MAX_VALUE && !context.neighbors.isEmpty())
             context.joinedNanos = context.nowNanos;
-        if (!member.isLive() || restarted) {
-            publishQueue.onLeft(member.name());
-            largeMessages.transfers.onPeerDown(address, context.nowNanos);
-        }
+        if (!member.isLive() || restarted) publishQueue.onLeft(member.name());
         context.liveMembers = Math.max(1, context.node().liveMembers());
     }
 
@@ -261,6 +280,15 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                     flow.probe(log);
                     acks.updateParent(log);
                 }
+                case Task.REPORT_TRANSIT -> sender.reportTransit();
+                case Task.FLUSH_INTERESTS -> interests.flush();
+                case Timer.Attribute(TopicSequences sequences) -> sequences.reportRemainder();
+                case Timer.Backfill(long publisher) -> {
+                    PublisherLog log = context.logs.get(publisher);
+                    if (log == null) continue;
+                    for (long number : backfill.poll(log)) store.deliver(log, number);
+                    onProgress(log);
+                }
                 case Timer.Remind remind -> gapRepair.remind(remind);
                 case BatchId missing -> gapRepair.onMissingTimeout(missing);
                 case Task.SWEEP -> {
@@ -281,10 +309,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
 
     private void onMessage(Address from, TopicMessage message) {
         switch (message) {
-            case TopicMessage.Payload payload -> {
-                PublisherLog log = tree.onPayload(from, payload);
-                if (log != null) onProgress(log);
-            }
+            case TopicMessage.Payload payload -> onPayload(from, payload);
             case TopicMessage.Announce(Urgency urgency, List<Available> available) -> {
                 for (Available entry : available) tree.onAnnounced(from, urgency, entry);
             }
@@ -309,12 +334,28 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             case TopicMessage.Watermarks(List<Watermark> watermarks) -> {
                 for (Watermark watermark : watermarks) gapRepair.onWatermark(from, watermark);
             }
-            case TopicMessage.Gone gone -> gapRepair.onGone(from, gone);
+            case TopicMessage.Gone gone -> {
+                PublisherLog log = context.logs.get(gone.publisher().key());
+                if (log != null) backfill.onGone(log, from, gone.last().number());
+                gapRepair.onGone(from, gone);
+            }
+            case TopicMessage.InTransit transit -> gapRepair.onInTransit(from, transit);
             case TopicMessage.Inquire inquiry -> publishQueue.onInquiry(inquiry);
             case TopicMessage.Report report -> publishQueue.onReport(report);
-            case TopicMessage.Transfer(TransferMessage transfer) ->
-                largeMessages.transfers.onMessage(from, transfer, context.nowNanos);
+            case TopicMessage.Interest(long publisher, TopicFilter topics) -> {
+                PublisherLog log = context.logs.get(publisher);
+                if (log != null) interests.onInterest(log, from, topics);
+            }
         }
+    }
+
+    private void onPayload(Address from, TopicMessage.Payload payload) {
+        PublisherLog known = context.logs.get(payload.key());
+        if (known != null && payload.requested()) backfill.onCopy(known, from, payload.batch());
+        PublisherLog log = tree.onPayload(from, payload);
+        if (log == null) return;
+        if (!payload.requested()) interests.onPushed(log, payload.batch().runs());
+        onProgress(log);
     }
 
     private void onAck(Address from, Acked acked) {

@@ -6,7 +6,7 @@ package dev.grapevine.topic;
  * @param roundTripNanos a typical RTT between members, {@code 1..10^10}; all timeouts are multiples of it
  * @param bufferBytes memory for retained messages, {@code >= 2 MiB}; the oldest are evicted first, so the window
  *     shrinks under heavy load
- * @param queueBytes the size of a subscriber's queue, and the least for the contents of large messages
+ * @param queueBytes the size of a subscriber's queue
  * @param historyNanos how long a publisher's log is kept after its last message expires. Until then, nodes can detect
  *     what they missed and deduplicate old messages
  * @param partialView whether membership reports only a few neighbors; the node then links to all of them

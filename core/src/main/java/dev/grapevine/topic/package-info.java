@@ -1,5 +1,5 @@
 /**
- * Topics: messages for all members over spanning trees, with a guarantee that the publisher chooses ({@link
+ * Topics: messages for subscribers over spanning trees, with a guarantee that the publisher chooses ({@link
  * dev.grapevine.core.Guarantee}). {@link dev.grapevine.topic.TopicProtocol} is the protocol, and {@link
  * dev.grapevine.topic.TopicMessage} encodes its messages.
  */

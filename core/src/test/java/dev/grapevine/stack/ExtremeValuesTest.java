@@ -120,7 +120,7 @@ class ExtremeValuesTest {
 
         /** Makes the nodes send as many kinds of messages as possible. */
         void generateTraffic() {
-            command(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[(1 << 20) + 1]));
+            command(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[100_000]));
             command(1, new StateCommand.Write(new StateKey("", "s", "large"), new byte[1 << 20], null, true));
             command(2, new SyncCommand.Await(SECOND));
             run(10 * SECOND);

@@ -33,9 +33,14 @@ class TopicMessageFuzzTest {
     private static void split(Batch batch) {
         Position start = batch.start();
         if (start.number() < 0 || start.sequence() < start.number()) throw new AssertionError("starts at " + start);
-        Messages.Cursor cursor = batch.messages().cursor();
-        for (int i = 0; i < batch.messages().count(); i++) cursor.next();
-        if (cursor.end() != batch.inlineBytes()) throw new AssertionError("bytes outside the messages: " + batch);
+        for (Runs.Cursor run = batch.runs().cursor(); run.next(); ) {
+            if (!run.isPresent()) continue;
+            Messages messages = run.messages();
+            Messages.Cursor cursor = messages.cursor();
+            for (int i = 0; i < messages.count(); i++) cursor.next();
+            if (cursor.end() != messages.bytes().length)
+                throw new AssertionError("bytes outside the messages: " + batch);
+        }
     }
 
     private static byte[] encode(TopicMessage message) {

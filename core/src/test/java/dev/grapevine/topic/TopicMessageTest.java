@@ -9,9 +9,6 @@ import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Available;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicMessage.Watermark;
-import dev.grapevine.transfer.Content;
-import dev.grapevine.transfer.ContentId;
-import dev.grapevine.transfer.TransferMessage;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -23,10 +20,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 public class TopicMessageTest {
-    private static final PublisherId PUBLISHER =
-            new PublisherId("deploy", "näme", 1_700_000_000_000L, Guarantee.FIFO, 60_000);
+    private static final PublisherId PUBLISHER = new PublisherId("näme", 1_700_000_000_000L, Guarantee.FIFO, 60_000);
 
-    private static final ContentId CONTENT = Content.of(new byte[100]).id();
+    private static final Runs FILTERED = Runs.of(
+                    List.of(new Run("a", 7, Messages.of(new byte[9])), new Run("b", 1, Messages.of(new byte[4]))))
+            .filter(bucket -> bucket == TopicFilter.bucket("b"));
 
     public static final List<TopicMessage> SAMPLES = List.of(
             new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 0, 0, false, Batches.single(1, new byte[0])),
@@ -37,21 +35,12 @@ public class TopicMessageTest {
                     Integer.MAX_VALUE,
                     true,
                     Batches.single(TopicMessage.MAX_NUMBER, new byte[] {1, 2, 3})),
-            new TopicMessage.Payload(
-                    PUBLISHER.key(),
-                    PUBLISHER,
-                    1,
-                    7,
-                    false,
-                    Batch.after(Batches.end(2), Messages.of(new byte[100]), CONTENT)),
-            new TopicMessage.Payload(
-                    7,
-                    null,
-                    1,
-                    7,
-                    false,
-                    Batch.after(Batches.end(2), new Messages(3, new byte[] {1, 7, 0, 2, 8, 9}), null)),
+            new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 1, 7, false, Batch.after(Batches.end(2), FILTERED)),
+            new TopicMessage.Payload(7, null, 1, 7, false, Batches.after(Batches.end(2), new Messages(3, new byte[] {
+                1, 7, 0, 2, 8, 9
+            }))),
             new TopicMessage.WindowProbe(5),
+            new TopicMessage.InTransit(5, 9, 2),
             new TopicMessage.Announce(Urgency.ACK_NEEDED, List.of()),
             new TopicMessage.Announce(
                     Urgency.ACK_NEEDED, List.of(new Available(-1, 7, 3), new Available(5, 1L << 40, 0, 4000))),
@@ -59,12 +48,14 @@ public class TopicMessageTest {
             new TopicMessage.Want(3, 1, 1_000_000, false),
             new TopicMessage.Prune(42),
             new TopicMessage.Ack(List.of(
-                    new Acked(1, 0, List.of(2L, 3L, 900L), 0), new Acked(2, 77, List.of(), Position.MAX_OFFSET))),
+                    new Acked(1, 0, List.of(2L, 3L, 900L), 0, List.of(-5L)),
+                    new Acked(2, 77, List.of(), Position.MAX_OFFSET, List.of()))),
             new TopicMessage.Compare(0, List.of(Integer.MIN_VALUE)),
             new TopicMessage.Compare(Integer.MAX_VALUE, List.of(1, 2, 3, 4)),
             new TopicMessage.Watermarks(List.of(new Watermark(9, 0), new Watermark(8, TopicMessage.MAX_NUMBER))),
-            new TopicMessage.Gone(PUBLISHER, Batches.end(9), 60_000, 0),
-            new TopicMessage.Transfer(new TransferMessage.Absent(CONTENT)),
+            Batches.gone(PUBLISHER, Batches.end(9), 60_000, 0),
+            new TopicMessage.Interest(3, TopicFilter.ALL),
+            new TopicMessage.Interest(3, new TopicFilter(new byte[] {5, 0, -128})),
             new TopicMessage.Inquire(11, 1),
             new TopicMessage.Report(11, "b", 7, 2, 3));
 

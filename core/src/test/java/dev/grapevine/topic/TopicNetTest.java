@@ -23,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -125,7 +126,7 @@ class TopicNetTest {
             assertThat(accountedFor.add(published.firstSequence())).isTrue();
         assertThat(accountedFor.size()).isEqualTo(outageSeconds < 60 ? before + 10 + after : before + after);
         for (ProtocolNet.Published published : net.events())
-            if (published.event() instanceof Lost(PublisherId publisherId, long first, long last)) {
+            if (published.event() instanceof Lost(PublisherId publisherId, String topic, long first, long last)) {
                 assertThat(published.node()).isEqualTo(4);
                 for (long lost = first; lost <= last; lost++)
                     assertThat(accountedFor.add(lost)).isTrue();
@@ -148,7 +149,7 @@ class TopicNetTest {
         publish(0, "files", guarantee, patternBytes(0, 10));
         net.run(SECOND);
         for (int i = 1; i <= 6; i++) {
-            publish(0, "files", guarantee, patternBytes(i, i % 2 == 0 ? 5_000_000 : 100));
+            publish(0, "files", guarantee, patternBytes(i, i % 2 == 0 ? TopicMessage.MAX_BYTES : 100));
             net.run(100 * MS);
             if (i == 4) net.crash(9);
         }
@@ -170,31 +171,7 @@ class TopicNetTest {
                     .as("first wrong byte of message %d", sequence)
                     .isEqualTo(-1));
         }
-        assertThat(net.bytes()).as("every byte travels once").isLessThan(1_100L * 15_000 * nodes);
-    }
-
-    @Test
-    void aLargeMessageThatNoNodeStoresIsReportedAsLost() {
-        start(3);
-        publish(0, "files", Guarantee.FIFO, patternBytes(0, 10));
-        net.run(SECOND);
-        net.partition(0, 0, 1);
-        publish(0, "files", Guarantee.FIFO, patternBytes(1, 60_000_000));
-        net.run(5 * SECOND);
-        publish(0, "files", Guarantee.FIFO, patternBytes(2, 60_000_000)); // the message store cannot hold both
-        publish(0, "files", Guarantee.FIFO, patternBytes(3, 10));
-        net.run(5 * SECOND);
-        net.heal();
-        net.run(20 * SECOND);
-        assertThat(delivered(1)).extracting(Delivered::firstSequence).containsExactly(1L, 2L, 3L, 4L);
-        assertThat(delivered(2)).extracting(Delivered::firstSequence).containsExactly(1L, 3L, 4L);
-        assertThat(net.events())
-                .filteredOn(
-                        published -> published.event() instanceof Lost(PublisherId publisherId, long first, long last)
-                                && published.node() == 2
-                                && first == 2
-                                && last == 2)
-                .hasSize(1);
+        assertThat(net.bytes()).as("every byte travels once").isLessThan(3L * TopicMessage.MAX_BYTES * nodes * 11 / 10);
     }
 
     @Test
@@ -239,12 +216,12 @@ class TopicNetTest {
         net.suspend(2, 600 * SECOND);
         net.run(601 * SECOND);
         net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(600 * SECOND, 1)));
-        PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
+        PublisherId publisherId = new PublisherId("n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
         for (int i = 0; i < 3; i++)
             net.inject(
                     2,
                     new Input.Received<>(
-                            net.address(0), new TopicMessage.Gone(publisherId, Batches.end(1), 5 * MINUTE_MILLIS, 0)));
+                            net.address(0), Batches.gone(publisherId, Batches.end(1), 5 * MINUTE_MILLIS, 0)));
         assertThat(lost(2)).containsExactly("1..1");
     }
 
@@ -290,7 +267,7 @@ class TopicNetTest {
     @Test
     void messagesThatExpireWhileAMemberJoinsAreNotReportedAsLost() {
         start(3);
-        PublisherId publisherId = new PublisherId("t", "gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
+        PublisherId publisherId = new PublisherId("gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
         var second = new TopicMessage.Payload(
                 publisherId.key(), publisherId, 0, MINUTE_MILLIS - 1, true, Batches.single(2, new byte[3]));
         net.inject(2, new Input.Received<>(net.address(0), second));
@@ -457,7 +434,7 @@ class TopicNetTest {
     void messagesThatAreTooOldWhenTheyArriveAreReportedLost() {
         start(3);
         net.run(3 * HOUR);
-        PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.FIFO, MINUTE_MILLIS);
+        PublisherId publisherId = new PublisherId("n0", 1, Guarantee.FIFO, MINUTE_MILLIS);
         var response = new TopicMessage.Payload(
                 publisherId.key(), publisherId, 0, 120 * MINUTE_MILLIS, true, Batches.single(5, new byte[3]));
         for (int i = 0; i < 3; i++) {
@@ -472,7 +449,7 @@ class TopicNetTest {
     @Test
     void aMessageQueuedDuringAPauseAgesByThatPause() {
         start(3);
-        PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
+        PublisherId publisherId = new PublisherId("n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
         var message =
                 new TopicMessage.Payload(publisherId.key(), publisherId, 0, 0, false, Batches.single(1, new byte[3]));
         net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(60 * HOUR, 1)));
@@ -503,7 +480,7 @@ class TopicNetTest {
         List<String> lost = new ArrayList<>();
         for (var published : net.events()) {
             if (published.node() != node) continue;
-            if (published.event() instanceof Lost(PublisherId publisherId, long first, long last))
+            if (published.event() instanceof Lost(PublisherId publisherId, String topic, long first, long last))
                 lost.add(first + ".." + last);
             if (published.event() instanceof TopicEvent.Missed) lost.add("unknown");
         }
@@ -560,6 +537,28 @@ class TopicNetTest {
     }
 
     @Test
+    void aHundredThousandShortLivedTopicsLeaveOneSmallLog() {
+        start(3);
+        for (int first = 0; first < 100_000; first += 100) {
+            List<Run> runs = IntStream.range(first, first + 100)
+                    .mapToObj(i -> new Run("request-" + i, 1, Messages.of(new byte[5])))
+                    .toList();
+            net.submit(0, new TopicCommand.Publish(Guarantee.RELIABLE, MINUTE_MILLIS, runs, true));
+            net.run(10 * MS);
+            net.events().clear();
+        }
+
+        net.run(70 * SECOND);
+
+        assertThat(net.node(2).metrics().delivered()).isEqualTo(100_000);
+        for (int node = 0; node < 3; node++) {
+            assertThat(net.node(node).context.logs).hasSize(1);
+            assertThat(net.node(node).context.trackedTopics).isEqualTo(TopicSequences.MAX_IDLE);
+            assertThat(net.node(node).store.retainedBytes).isZero();
+        }
+    }
+
+    @Test
     void evictingLogsCausesNoDuplicateDelivery() {
         var small = new ProtocolNet<TopicMessage, TopicCommand, TopicProtocol>(
                 TopicMessage::decode,
@@ -570,9 +569,9 @@ class TopicNetTest {
                 5);
         small.add(4);
         small.run(5 * SECOND);
-        int topics = 5_000;
+        int topics = 5_000; // each with its own retention, and so its own log
         for (int i = 0; i < topics; i++) {
-            small.submit(i % 2, new TopicCommand.Publish("t" + i, Guarantee.RELIABLE, MINUTE_MILLIS, new byte[3]));
+            small.submit(i % 2, new TopicCommand.Publish("t" + i, Guarantee.RELIABLE, MINUTE_MILLIS + i, new byte[3]));
             small.run(MS);
         }
         small.run(120 * SECOND);

@@ -46,8 +46,8 @@ class TopicProtocolTest {
     private static final Address C = Address.loopback(3);
     private static final Address D = Address.loopback(4);
     private static final byte[] BYTES = {1, 2, 3};
-    private static final PublisherId REMOTE = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
-    private static final PublisherId LOCAL = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
+    private static final PublisherId REMOTE = new PublisherId("o", 9, Guarantee.RELIABLE, 60_000);
+    private static final PublisherId LOCAL = new PublisherId("a", 1, Guarantee.RELIABLE, 60_000);
     private static final long KEY = REMOTE.key();
     private static final long INITIAL_LIMIT = 256 << 10; // of a neighbor yet to ack
     private static final long WINDOW = 1 << 20; // half of the retention
@@ -144,11 +144,11 @@ class TopicProtocolTest {
 
     private static Effect<TopicMessage> delivered(PublisherId publisher, long sequence, Address from, long nowNanos) {
         return new Effect.Publish<>(new TopicEvent.Delivered(
-                publisher, sequence, new Messages(1, BYTES), from, from.equals(A) ? 0 : 1, nowNanos));
+                publisher, "t", sequence, new Messages(1, BYTES), from, from.equals(A) ? 0 : 1, nowNanos));
     }
 
     private static Effect<TopicMessage> lost(PublisherId publisher, long first, long last) {
-        return new Effect.Publish<>(new TopicEvent.Lost(publisher, first, last));
+        return new Effect.Publish<>(new TopicEvent.Lost(publisher, "t", first, last));
     }
 
     private static List<Long> sequences(List<? extends Effect<TopicMessage>> effects) {
@@ -186,7 +186,7 @@ class TopicProtocolTest {
     }
 
     private static TopicMessage ack(long publisher, long low, long limit) {
-        return new Ack(List.of(new Acked(publisher, low, List.of(), limit)));
+        return new Ack(List.of(new Acked(publisher, low, List.of(), limit, List.of())));
     }
 
     private List<Effect<TopicMessage>> publish(Guarantee guarantee, byte[] bytes, long nowNanos) {
@@ -199,7 +199,7 @@ class TopicProtocolTest {
         TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Available(LOCAL.key(), 1, 0)));
         assertThat(publish(Guarantee.RELIABLE, BYTES, 5))
                 .containsExactly(
-                        new Effect.Complete<>(7, new Published(LOCAL, Batches.end(1), 0)),
+                        new Effect.Complete<>(7, new Published(LOCAL, Batches.end(1), 0, List.of())),
                         delivered(LOCAL, 1, A, 5),
                         send(B, offer),
                         send(C, offer),
@@ -293,7 +293,7 @@ class TopicProtocolTest {
 
     @Test
     void fifoMessagesWaitForTheirPredecessors() {
-        PublisherId fifo = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
+        PublisherId fifo = new PublisherId("o", 9, Guarantee.FIFO, 60_000);
         receive(B, pushed(fifo, 1), 0);
         assertThat(receive(B, pushed(fifo, 3), 1)).noneMatch(effect -> effect instanceof Effect.Publish);
         assertThat(receive(B, requested(fifo, 2, 0, 0), 2))
@@ -303,12 +303,12 @@ class TopicProtocolTest {
 
     @Test
     void aNewMemberRequestsEarlierMessagesBeforeItDeliversInOrder() {
-        PublisherId fifo = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
+        PublisherId fifo = new PublisherId("o", 9, Guarantee.FIFO, 60_000);
         assertThat(receive(B, pushed(fifo, 50), 0))
                 .contains(send(B, new Want(fifo.key(), 1, 49, false)))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
         receive(B, requested(fifo, 49, 0, 0), 1);
-        receive(B, new Gone(fifo, Batches.end(47), 60_001, 0), 2); // published before this node joined: no loss
+        receive(B, Batches.gone(fifo, Batches.end(47), 60_001, 0), 2); // published before this node joined: no loss
         assertThat(receive(B, requested(fifo, 48, 0, 0), 3))
                 .noneMatch(effect -> effect.toString().contains("Lost"))
                 .satisfies(effects -> assertThat(sequences(effects)).containsExactly(48L, 49L, 50L));
@@ -318,16 +318,16 @@ class TopicProtocolTest {
     void anExpiredMessageIsReportedAsLostUnlessItIsOlderThanThisNode() {
         receive(B, payload(1, 0), 0);
         receive(B, payload(10, 0), 2 * MINUTE);
-        assertThat(receive(B, new Gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE + 1))
+        assertThat(receive(B, Batches.gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE + 1))
                 .contains(lost(REMOTE, 2, 9));
-        PublisherId earlier = new PublisherId("u", "o", 9, Guarantee.RELIABLE, 60_000);
+        PublisherId earlier = new PublisherId("u", 9, Guarantee.RELIABLE, 60_000);
         receive(B, pushed(earlier, 5), 3 * MINUTE);
-        assertThat(receive(B, new Gone(earlier, Batches.end(4), 200_000, 0), 3 * MINUTE + 1))
+        assertThat(receive(B, Batches.gone(earlier, Batches.end(4), 200_000, 0), 3 * MINUTE + 1))
                 .noneMatch(effect -> effect.toString().contains("Lost"));
         PublisherId uncertainAge =
-                new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
+                new PublisherId("v", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
         receive(B, pushed(uncertainAge, 5), 3 * MINUTE + 2);
-        assertThat(receive(B, new Gone(uncertainAge, Batches.end(4), 70_000, 500_000), 3 * MINUTE + 3))
+        assertThat(receive(B, Batches.gone(uncertainAge, Batches.end(4), 70_000, 500_000), 3 * MINUTE + 3))
                 .contains(lost(uncertainAge, 1, 4));
     }
 
@@ -336,7 +336,7 @@ class TopicProtocolTest {
     void aMessageIsDeliveredAlthoughAMemberWithAWrongClockReportsItGone() {
         receive(B, payload(1, 0), 0);
         receive(B, payload(3, 0), 10_000 * MS);
-        assertThat(receive(C, new Gone(REMOTE, Batches.end(2), 5_000, 3_600_000), 10_001 * MS))
+        assertThat(receive(C, Batches.gone(REMOTE, Batches.end(2), 5_000, 3_600_000), 10_001 * MS))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
         assertThat(receive(D, payload(2, 0), 10_002 * MS)).contains(delivered(REMOTE, 2, D, 10_002 * MS));
     }
@@ -344,7 +344,7 @@ class TopicProtocolTest {
     /** The member was suspended for longer than nodes keep a log, or its clock is wrong. */
     @Test
     void aLossReportedByASuspendedMemberIsPublishedOnce() {
-        Gone gone = new Gone(REMOTE, Batches.end(1), 61_000, 3 * 86_400_000);
+        Gone gone = Batches.gone(REMOTE, Batches.end(1), 61_000, 3 * 86_400_000);
         for (int i = 0; i < 2; i++) receive(B, gone, 10 * MINUTE);
         assertThat(receive(B, gone, 10 * MINUTE)).contains(lost(REMOTE, 1, 1));
         tick(10 * MINUTE + 2_000 * MS);
@@ -355,10 +355,10 @@ class TopicProtocolTest {
     @Test
     void anUnprovenLossIsAcceptedOnlyIfSeveralPeersAgree() {
         receive(B, payload(1, 0), 0);
-        assertThat(receive(B, new Gone(REMOTE, Batches.end(TopicMessage.MAX_NUMBER), 61_000, 0), 2 * MINUTE))
+        assertThat(receive(B, Batches.gone(REMOTE, Batches.end(TopicMessage.MAX_NUMBER), 61_000, 0), 2 * MINUTE))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
-        receive(C, new Gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE);
-        assertThat(receive(D, new Gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE))
+        receive(C, Batches.gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE);
+        assertThat(receive(D, Batches.gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE))
                 .contains(lost(REMOTE, 2, 9));
         assertThat(receive(B, payload(10, 0), 2 * MINUTE)).contains(delivered(REMOTE, 10, B, 2 * MINUTE));
     }
@@ -367,7 +367,7 @@ class TopicProtocolTest {
     void forgedGoneMessagesDoNotSuppressLaterMessages() {
         receive(B, payload(1, 0), 0);
         for (Address peer : List.of(B, C, D))
-            receive(peer, new Gone(REMOTE, Batches.end(TopicMessage.MAX_NUMBER), 61_000, 0), MINUTE);
+            receive(peer, Batches.gone(REMOTE, Batches.end(TopicMessage.MAX_NUMBER), 61_000, 0), MINUTE);
         assertThat(receive(B, payload(2, 0), MINUTE + 1)).contains(delivered(REMOTE, 2, B, MINUTE + 1));
         assertThat(receive(C, payload(2, 0), MINUTE + 2)).noneMatch(effect -> effect instanceof Effect.Publish);
         assertThat(receive(B, payload(3, 0), MINUTE + 3)).contains(delivered(REMOTE, 3, B, MINUTE + 3));
@@ -382,7 +382,7 @@ class TopicProtocolTest {
                 .contains(send(C, requested(REMOTE, 1, 1, 59_000)));
         tick(MINUTE);
         assertThat(receive(C, new Want(KEY, 1, 1, false), MINUTE))
-                .containsExactly(send(C, new Gone(REMOTE, Batches.end(1), 60_000, 0)));
+                .containsExactly(send(C, Batches.gone(REMOTE, Batches.end(1), 60_000, 0)));
         // Another member retained it too long, because its host was suspended.
         for (int i = 2; i < 1_000; i++)
             assertThat(sequences(receive(C, requested(REMOTE, 1, 1, 0), i * MINUTE)))
@@ -424,7 +424,7 @@ class TopicProtocolTest {
     @Test
     void smallBatchesFollowLargeOnesOverTcpOnceThatIsKnownToWork() {
         publish(Guarantee.FIFO, BYTES, 0);
-        long key = new PublisherId("t", "a", 1, Guarantee.FIFO, 60_000).key();
+        long key = new PublisherId("a", 1, Guarantee.FIFO, 60_000).key();
         receive(B, new Want(key, 1, 1, true), 0);
         assertThat(payloads(publish(Guarantee.FIFO, new byte[2_000], 1), true)).containsExactly(2L);
         assertThat(payloads(publish(Guarantee.FIFO, BYTES, 1), false)).containsExactly(3L);
@@ -440,7 +440,7 @@ class TopicProtocolTest {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 1; i <= 32; i++) effects.addAll(receive(B, payload(i, 0), 0));
         assertThat(effects).contains(send(B, ack(KEY, 32, INITIAL_LIMIT)));
-        Batch large = Batch.after(Batches.end(32), Messages.of(new byte[PeerLink.WINDOW_BYTES / 4]), null);
+        Batch large = Batches.after(Batches.end(32), Messages.of(new byte[PeerLink.WINDOW_BYTES / 4]));
         assertThat(receive(B, new Payload(KEY, null, 0, 0, false, large), 0))
                 .contains(new Effect.Send<>(B, ack(KEY, 33, INITIAL_LIMIT), true));
     }
@@ -488,10 +488,10 @@ class TopicProtocolTest {
     @Test
     void aLossNamesMessagesRatherThanBatches() {
         Messages two = new Messages(2, new byte[] {0, 0});
-        List<Batch> batches = new ArrayList<>(List.of(Batch.after(Batches.end(0), two, null)));
-        while (batches.size() < 6) batches.add(Batch.after(batches.getLast().end(), two, null));
+        List<Batch> batches = new ArrayList<>(List.of(Batches.after(Batches.end(0), two)));
+        while (batches.size() < 6) batches.add(Batches.after(batches.getLast().end(), two));
         for (int i : new int[] {0, 3}) receive(B, new Payload(KEY, REMOTE, 0, 0, false, batches.get(i)), 0);
-        Gone gone = new Gone(REMOTE, batches.getLast().end(), 1_000, 0);
+        Gone gone = Batches.gone(REMOTE, batches.getLast().end(), 1_000, 0);
         assertThat(receive(B, gone, 4_000 * MS))
                 .as("the other neighbors are asked at once")
                 .contains(send(C, new Want(KEY, 2, 2, false)), send(D, new Want(KEY, 2, 2, false)));
@@ -503,7 +503,7 @@ class TopicProtocolTest {
     void batchesThatMayStillBeOnTheirWayAreNotReportedAsLost() {
         receive(B, payload(1, 0), 0);
         for (Address peer : List.of(B, C, D))
-            assertThat(receive(peer, new Gone(REMOTE, Batches.end(9), 100, 0), 1_000 * MS))
+            assertThat(receive(peer, Batches.gone(REMOTE, Batches.end(9), 100, 0), 1_000 * MS))
                     .noneMatch(Effect.Publish.class::isInstance);
         assertThat(sequences(receive(B, payload(2, 0), 1_001 * MS))).containsExactly(2L);
     }
@@ -519,6 +519,33 @@ class TopicProtocolTest {
         }
         assertThat(effects).noneMatch(effect -> effect.toString().contains("Want"));
         assertThat(tick(1_300 * MS)).contains(send(C, new Want(KEY, 10, 10, false)));
+    }
+
+    @Test
+    void aLargeBatchOnASlowLinkIsReportedUntilItsAck() {
+        receive(B, new Payload(KEY, REMOTE, 0, 0, false, Batches.single(1, new byte[1 << 20])), 0);
+        receive(C, new Want(KEY, 1, 1, false), 0);
+        Effect<TopicMessage> report = send(C, new TopicMessage.InTransit(KEY, 1, 0));
+
+        assertThat(tick(10 * MS)).contains(report);
+        assertThat(tick(20_000 * MS)).contains(report);
+        receive(C, ack(KEY, 1), 20_001 * MS);
+        assertThat(tick(20_200 * MS)).doesNotContain(report);
+    }
+
+    @Test
+    void aBatchInTransitIsRequestedElsewhereOnlyWhenTheReportsEnd() {
+        receive(B, payload(1, 0), 0);
+        receive(D, new Want(KEY, 1, 1, true), 0);
+        receive(C, announce(Urgency.LAZY, 2, 0), 0);
+
+        for (long now = 0; now <= 8_000 * MS; now += 100 * MS)
+            assertThat(receive(B, new TopicMessage.InTransit(KEY, 2, 0), now))
+                    .contains(send(D, new TopicMessage.InTransit(KEY, 2, 1)))
+                    .noneMatch(effect -> effect.toString().contains("Want"));
+
+        tick(8_400 * MS);
+        assertThat(tick(8_800 * MS)).contains(send(C, new Want(KEY, 2, 2, false)));
     }
 
     @Test
@@ -552,7 +579,7 @@ class TopicProtocolTest {
         assertThat(tick(10_000 * MS)).hasSizeLessThanOrEqualTo(20_000);
         int delivered = 0;
         for (int i = 0; i < 12_000; i++) {
-            PublisherId publisher = new PublisherId("t" + i, "o", 1, Guarantee.RELIABLE, 60_000);
+            PublisherId publisher = new PublisherId("o" + i, 1, Guarantee.RELIABLE, 60_000);
             Payload payload = new Payload(publisher.key(), publisher, 0, 0, false, Batches.single(1, new byte[1000]));
             delivered += sequences(receive(B, payload, 10_000 * MS + i)).size();
         }
@@ -576,7 +603,7 @@ class TopicProtocolTest {
                 .noneMatch(effect -> effect.toString().contains("to=" + C));
     }
 
-    private static final PublisherId BEST_EFFORT = new PublisherId("t", "o", 9, Guarantee.BEST_EFFORT, 0);
+    private static final PublisherId BEST_EFFORT = new PublisherId("o", 9, Guarantee.BEST_EFFORT, 0);
 
     private static TopicMessage bestEffort(long sequence) {
         return pushed(BEST_EFFORT, sequence);
@@ -610,7 +637,7 @@ class TopicProtocolTest {
 
     @Test
     void aBestEffortPublisherWaitsForOccasionalAcks() {
-        PublisherId publisher = new PublisherId("t", "a", 1, Guarantee.BEST_EFFORT, 0);
+        PublisherId publisher = new PublisherId("a", 1, Guarantee.BEST_EFFORT, 0);
         publish(Guarantee.BEST_EFFORT, BYTES, 0);
         receive(B, new Want(publisher.key(), 1, 1, true), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();

@@ -120,6 +120,13 @@ public final class TestNetwork implements AutoCloseable {
         check(command);
     }
 
+    /** Limits what a host sends to a rate such as {@code "10mbit"}, behind a queue of 100 ms. */
+    public void limitRate(int host, String rate) throws IOException {
+        List<String> command = new ArrayList<>(on(host));
+        command.addAll(List.of(("tc qdisc add dev eth0 root tbf burst 32k latency 100ms rate " + rate).split(" ")));
+        check(command);
+    }
+
     /** Writes a file that replaces the one of this name in {@code /etc}. Running processes see later changes of it. */
     public void writeEtcFile(int host, String name, String text) throws IOException {
         Path folder = Path.of("/etc/netns", namespace(host)); // "ip netns exec" mounts its files

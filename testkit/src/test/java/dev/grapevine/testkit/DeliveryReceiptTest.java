@@ -19,6 +19,7 @@ class DeliveryReceiptTest {
 
     /** Keeps node-1 alive, but from getting large messages: it has no TCP, and less than the minimum MTU. */
     private static void blockLargeMessages(SimulatedCluster cluster) {
+        cluster.node(1).onMessage("t", Codec.BYTES, message -> {});
         Partition paths = new Partition.Groups(new int[] {0, 1});
         cluster.simulation().network().partition(paths, Partition.Scope.TCP).limitMtu(paths, 400);
     }

@@ -23,7 +23,7 @@ class DrainTest {
     @ParameterizedTest(name = "{0}: {1} of {2} bytes")
     @CsvSource({
         "map, 1, 100", "map, 1, 2000000", "map, 100, 10000", "map, 5000, 500",
-        "topic, 1, 100", "topic, 1, 5000000", "topic, 100, 10000", "topic, 5000, 500",
+        "topic, 1, 100", "topic, 3, 1048576", "topic, 100, 10000", "topic, 5000, 500",
         "rumor, 1, 100", "rumor, 1, 1000000", "rumor, 100, 10000", "rumor, 5000, 500"
     })
     void acknowledgedWritesSurviveClose(String kind, int count, int sizeBytes) {

@@ -128,7 +128,6 @@ class ErrorRuleTest {
             new Limit("ring key", 1024, size -> node -> method(node).requestOwner(text(size), EMPTY)));
 
     private static final List<Limit> SIZES = List.of(
-            new Limit("message", 64 * MIB, size -> node -> topic(node).publish(new byte[size])),
             new Limit("map key", 255, size -> node -> map(node).put(text(size), EMPTY)),
             new Limit("watched map key", 255, size -> node -> map(node).onKeyChange(text(size), change -> {})),
             new Limit(
@@ -403,6 +402,13 @@ class ErrorRuleTest {
         commands.remove("requestOwner");
         assertAll(node, commands, fails(OVERLOADED));
         isFull[0] = false;
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void anOversizedMessageIsTooLarge(SimulatedCluster cluster) {
+        Topic<byte[]> topic = topic(cluster.node(0));
+        assertThat(outcome(() -> topic.publish(new byte[MIB]))).isEqualTo(ACCEPTED);
+        assertThat(outcome(() -> topic.publish(new byte[MIB + 1]))).isEqualTo(fails(RejectionReason.TOO_LARGE));
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)

@@ -20,6 +20,7 @@ class SyncPastGapTest {
     void aNewcomerIsReadyOnceItHasWhatIsRetained(int before) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.awaitJoined();
+            cluster.node(0).onMessage("t", Codec.STRING, message -> {}); // so that a survivor retains the topic
             Topic<String> topic =
                     cluster.node(2).topic("t", Codec.STRING, TopicOptions.DEFAULT.withRetention(Duration.ofHours(1)));
             for (int i = 0; i < before; i++) topic.publish("before");

@@ -174,7 +174,7 @@ class TopicFlowTest {
     }
 
     @ParameterizedTest(name = "{0} publishers, {1} messages of {2} bytes")
-    @CsvSource({"1, 10000, 1024", "6, 2000, 1024", "1, 4, 5000000"})
+    @CsvSource({"1, 10000, 1024", "6, 2000, 1024", "1, 20, 1048576"})
     void aSubscriberThatStallsForLessThanTheCutOffTimeLosesNothing(int count, int messages, int bytes) {
         try (SimulatedCluster cluster = SimulatedCluster.of(bytes > KIB ? 3 : 12, 1)) {
             List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
@@ -220,16 +220,18 @@ class TopicFlowTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
-    void messagesLargerThanTheBuffersFollowEachOtherAtTheSpeedOfTheLink(SimulatedCluster cluster) {
+    void theLargestMessagesFollowEachOtherAtTheSpeedOfTheLink(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
         cluster.simulation().bandwidth(cluster.host(0), 8 << 20);
-        new Publisher(cluster, 0, 4, 5_000_000);
-        awaitAll(cluster, subscribers, 4, CUT_OFF);
+        new Publisher(cluster, 0, 20, 1 << 20);
+        awaitAll(cluster, subscribers, 20, CUT_OFF);
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
     void manyTopicsOfOneNodeDoNotEvictEachOthersUnsentMessages(SimulatedCluster cluster) {
         subscribe(cluster, 128 << 20);
+        for (Grapevine node : cluster.nodes())
+            for (int i = 0; i < 40; i++) node.onMessage("t" + i, Codec.BYTES, message -> {});
         cluster.simulation().bandwidth(cluster.host(0), 8 << 20);
         for (int i = 0; i < 40; i++)
             new Publisher(cluster, cluster.node(0).topic("t" + i, Codec.BYTES, FIFO), 100, 4 * KIB);

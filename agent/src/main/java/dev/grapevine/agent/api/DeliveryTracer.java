@@ -9,6 +9,7 @@ import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicEvent.Delivered;
+import dev.grapevine.topic.TopicEvent.Filtered;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,16 +46,12 @@ final class DeliveryTracer {
     /** The arrival of a batch, without its payload. */
     private record Receipt(
             PublisherId publisher,
-            long first,
-            long last,
+            BiPredicate<String, Long> messages,
             @Nullable Address sender,
             int hops,
             long atNanos) {
         boolean contains(MessageId id) {
-            return publisher.topic().equals(id.topic())
-                    && publisher.origin().equals(id.origin())
-                    && first <= id.sequence()
-                    && id.sequence() <= last;
+            return publisher.origin().equals(id.origin()) && messages.test(id.topic(), id.sequence());
         }
     }
 
@@ -67,15 +65,25 @@ final class DeliveryTracer {
     }
 
     private void onEvent(Event event) {
-        if (!(event instanceof Delivered delivered)) return;
+        if (event instanceof Filtered batch) {
+            add(new Receipt(batch.publisher(), batch::contains, batch.from(), batch.hops(), batch.atNanos()));
+        } else if (event instanceof Delivered run) {
+            add(new Receipt(
+                    run.publisher(),
+                    range(run.topic(), run.firstSequence(), run.lastSequence()),
+                    run.from(),
+                    run.hops(),
+                    run.atNanos()));
+        }
+    }
+
+    private static BiPredicate<String, Long> range(String name, long first, long last) {
+        return (topic, sequence) -> topic.equals(name) && first <= sequence && sequence <= last;
+    }
+
+    private void add(Receipt receipt) {
         synchronized (recent) {
-            recent.add(new Receipt(
-                    delivered.publisher(),
-                    delivered.firstSequence(),
-                    delivered.lastSequence(),
-                    delivered.from(),
-                    delivered.hops(),
-                    delivered.atNanos()));
+            recent.add(receipt);
             if (recent.size() > MAX_RECENT) recent.remove();
         }
     }

@@ -30,9 +30,10 @@ final class DeliveryChecker implements Observer {
     private static final class ProcessRun {
         final Host host;
         final long beginNanos;
-        final Map<PublisherId, BitSet> received = new HashMap<>(); // looked up, never iterated
-        final Map<PublisherId, BitSet> lost = new HashMap<>(); // looked up, never iterated
+        final Map<Source, BitSet> received = new HashMap<>(); // looked up, never iterated
+        final Map<Source, BitSet> lost = new HashMap<>(); // looked up, never iterated
         final List<ConnectedInterval> connected = new ArrayList<>(0);
+        final Map<PublisherId, Long> unknownLossNanos = new HashMap<>(); // the latest; never iterated
         long missedNanos; // when it last learned that it may have missed older messages
         long joinedNanos = Long.MAX_VALUE; // when it first saw another member; earlier messages are not expected
         long endNanos = Long.MAX_VALUE;
@@ -51,6 +52,8 @@ final class DeliveryChecker implements Observer {
         }
     }
 
+    private record Source(PublisherId publisher, String topic) {}
+
     private record Published(ProcessRun process, List<Long> atNanos) {}
 
     private final Simulation sim;
@@ -59,7 +62,7 @@ final class DeliveryChecker implements Observer {
     private final BiConsumer<String, String> onViolation;
     private final List<ProcessRun> processes = new ArrayList<>();
     private final Map<Integer, ProcessRun> running = new TreeMap<>();
-    private final Map<PublisherId, Published> published = new LinkedHashMap<>();
+    private final Map<Source, Published> published = new LinkedHashMap<>();
 
     DeliveryChecker(Simulation sim, NodeFactory nodes, int retentionMillis, BiConsumer<String, String> onViolation) {
         this.sim = sim;
@@ -92,26 +95,28 @@ final class DeliveryChecker implements Observer {
         if (process == null || nodes.isClone(host)) return;
         if (event instanceof TopicEvent.Delivered message) {
             if (message.lastSequence() > MAX_SEQUENCE) return;
-            PublisherId publisherId = message.publisher();
+            Source source = new Source(message.publisher(), message.topic());
             if (message.hops() == 0) {
-                List<Long> times = published.computeIfAbsent(
-                                publisherId, absent -> new Published(process, new ArrayList<>()))
-                        .atNanos;
+                List<Long> times =
+                        published.computeIfAbsent(source, absent -> new Published(process, new ArrayList<>())).atNanos;
                 while (times.size() < message.lastSequence()) times.add(atNanos);
             }
-            BitSet received = process.received.computeIfAbsent(publisherId, absent -> new BitSet());
+            BitSet received = process.received.computeIfAbsent(source, absent -> new BitSet());
             if (!received.get((int) message.firstSequence(), (int) message.lastSequence() + 1)
                     .isEmpty())
                 onViolation.accept(
                         "delivered-once-or-reported",
                         "%s received message %d of %s twice, from %s after %d hops"
-                                .formatted(host, message.firstSequence(), publisherId, message.from(), message.hops()));
+                                .formatted(host, message.firstSequence(), source, message.from(), message.hops()));
             received.set((int) message.firstSequence(), (int) message.lastSequence() + 1);
-        } else if (event instanceof TopicEvent.Lost(PublisherId publisherId, long first, long last)) {
+        } else if (event instanceof TopicEvent.Lost(PublisherId publisher, String topic, long first, long last)) {
+            Source source = new Source(publisher, topic);
             if (first > MAX_SEQUENCE) return;
             process.lost
-                    .computeIfAbsent(publisherId, absent -> new BitSet())
+                    .computeIfAbsent(source, absent -> new BitSet())
                     .set((int) first, (int) Math.min(last, MAX_SEQUENCE) + 1);
+        } else if (event instanceof TopicEvent.LostOnUnknownTopics lost) {
+            process.unknownLossNanos.put(lost.publisher(), atNanos);
         } else if (event instanceof TopicEvent.Missed) {
             process.missedNanos = atNanos;
         } else if (event instanceof MemberChanged change
@@ -135,12 +140,12 @@ final class DeliveryChecker implements Observer {
 
     /** Reports each message that a node neither received nor was notified about. Called at the end of a run. */
     void checkCompleteness() {
-        published.forEach((publisherId, messages) -> {
+        published.forEach((source, messages) -> {
             for (int i = 0; i < messages.atNanos.size(); i++) {
                 long publishedNanos = messages.atNanos.get(i);
                 for (ProcessRun process : processes)
                     if (expects(process, messages.process, publishedNanos))
-                        checkReceived(process, publisherId, i + 1, publishedNanos);
+                        checkReceived(process, source, i + 1, publishedNanos);
             }
         });
     }
@@ -156,13 +161,14 @@ final class DeliveryChecker implements Observer {
                 && publishedNanos + retentionNanos + GRACE_NANOS < Math.min(process.endNanos, sim.nowNanos());
     }
 
-    private void checkReceived(ProcessRun process, PublisherId publisherId, int sequence, long publishedNanos) {
-        BitSet received = process.received.getOrDefault(publisherId, new BitSet());
-        BitSet lost = process.lost.getOrDefault(publisherId, new BitSet());
+    private void checkReceived(ProcessRun process, Source source, int sequence, long publishedNanos) {
+        BitSet received = process.received.getOrDefault(source, new BitSet());
+        BitSet lost = process.lost.getOrDefault(source, new BitSet());
         if (received.get(sequence) || lost.get(sequence) || publishedNanos < process.missedNanos) return;
+        if (publishedNanos < process.unknownLossNanos.getOrDefault(source.publisher(), 0L)) return;
         onViolation.accept(
                 "delivered-once-or-reported",
                 "%s received neither message %d of %s, published at %.1f s, nor a loss notification"
-                        .formatted(process.host, sequence, publisherId, publishedNanos / 1e9));
+                        .formatted(process.host, sequence, source, publishedNanos / 1e9));
     }
 }

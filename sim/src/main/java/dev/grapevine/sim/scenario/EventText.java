@@ -25,8 +25,10 @@ public final class EventText {
                 "receives message " + message.firstSequence()
                         + (message.messages().count() > 1 ? ".." + message.lastSequence() : "") + " of "
                         + message.publisher().origin() + " on topic "
-                        + message.publisher().topic() + " after " + message.hops() + " hops"
+                        + message.topic() + " after " + message.hops() + " hops"
                         + size(message.messages().bytes());
+            case TopicEvent.Filtered batch ->
+                "passes over messages of " + batch.publisher().origin();
             case RequestReceived request ->
                 "receives request " + request.handler() + " from " + request.sender() + size(request.payload());
             case QueryReceived query ->

@@ -18,11 +18,12 @@ class EventTextTest {
     @Test
     void byteArraysArePrintedAsLengths() {
         byte[] bytes = new byte[3];
-        PublisherId source = new PublisherId("news", "a", 1, Guarantee.FIFO, 60_000);
+        PublisherId source = new PublisherId("a", 1, Guarantee.FIFO, 60_000);
         assertThat(EventText.of(new StateEvent.Persist(
                         List.of(new StorageRecord(bytes, bytes), new StorageRecord(bytes, null)))))
                 .isEqualTo("persists 2 state entries");
-        assertThat(EventText.of(new TopicEvent.Delivered(source, 7, Messages.of(bytes), Address.loopback(1), 2, 0)))
+        assertThat(EventText.of(
+                        new TopicEvent.Delivered(source, "news", 7, Messages.of(bytes), Address.loopback(1), 2, 0)))
                 .isEqualTo("receives message 7 of a on topic news after 2 hops, 3 bytes");
         assertThat(EventText.of(new RequestReceived("a", 1, 1, 1, "price", "", 0, bytes, 0, null)))
                 .isEqualTo("receives request price from a, 3 bytes");

@@ -430,7 +430,10 @@ public final class TopicCluster {
             case Effect.Publish<TopicMessage>(Event event) -> {
                 switch ((TopicEvent) event) {
                     case TopicEvent.Delivered delivered -> delivered(node, delivered);
-                    case TopicEvent.Lost(PublisherId publisher, long first, long last) -> lost += last - first + 1;
+                    case TopicEvent.Lost(PublisherId publisher, String topic, long first, long last) ->
+                        lost += last - first + 1;
+                    case TopicEvent.LostOnUnknownTopics unknown -> lost += unknown.count();
+                    case TopicEvent.Filtered filtered -> {}
                     case TopicEvent.Missed missed -> {}
                     case TopicEvent.CutOff cutOff -> {}
                 }
@@ -465,7 +468,7 @@ public final class TopicCluster {
         int size = message.sizeBytes();
         if (message instanceof TopicMessage.Payload payload) {
             metrics.payloadsSent++;
-            metrics.payloadBytes += payload.batch().messages().bytes().length;
+            metrics.payloadBytes += payload.batch().runs().bodies().length;
         } else {
             metrics.controlSent++;
             metrics.controlBytes += size;

@@ -80,6 +80,19 @@ class NetworksIT {
     }
 
     @Test
+    @Tag("long")
+    void theLargestMessagesCrossSlowLinks() throws Exception {
+        for (int host : HOSTS) network.limitRate(host, "10mbit");
+        cluster.start();
+        cluster.assertAllAnswer("sync", "ready");
+
+        assertThat(cluster.member(FIRST).ask("publish 2 1048576")).isEqualTo("delivered");
+
+        Conditions.within(MemberMain.LIMIT).untilAsserted(() -> cluster.assertAllAnswer("received", 2));
+        cluster.assertAllAnswer("failed", List.of());
+    }
+
+    @Test
     void mtuOf1280() throws Exception {
         dropFragmentsAbove(1_280);
         startAndUseEveryFeature();

@@ -149,7 +149,7 @@ final class RealCluster implements AutoCloseable {
         step("state", () -> assertAllAnswer("keys", 202));
         perform(first, "publish 1 1310", "delivered");
         perform(first, "publish 200 100", "delivered");
-        perform(last, "publish 1 1100000", "delivered");
+        perform(last, "publish 1 1048576", "delivered");
         step("topics", () -> assertAllAnswer("received", 202));
         for (int bytes : new int[] {10, 1_280, 100_000}) {
             perform(first, "request " + last.name() + " " + bytes, bytes);

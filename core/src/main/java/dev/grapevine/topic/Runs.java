@@ -1,0 +1,224 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.Wire;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link Run}s of a batch, packed into arrays that are stored and sent as they are. A copy may omit the bodies of topics
+ * that its receiver does not need. It always has all headers, so the receiver knows exactly what it lacks.
+ *
+ * @param count of the messages, including omitted ones; not on the wire
+ * @param presentCount of those that are not omitted; not on the wire
+ * @param fullBytes the size of all headers and bodies, including omitted ones; not on the wire
+ * @param headers for each run the topic, and as varints the first sequence number, the count and the size of the body
+ * @param omitted a bit for each run, as in {@link BitSet#toByteArray}
+ * @param bodies the {@link Messages#bytes} of the other runs
+ */
+public record Runs(int count, int presentCount, int fullBytes, byte[] headers, byte[] omitted, byte[] bodies)
+        implements Encodable {
+    private static final byte[] NONE = {};
+
+    /** Packs a single run of any size, or several that fit {@link Messages#MAX_BATCH_BYTES}. */
+    public static Runs of(List<Run> runs) {
+        Fields headers = Fields.growingWriter();
+        List<ByteBuffer> bodies = new ArrayList<>(runs.size());
+        int count = 0;
+        for (Run run : runs) {
+            headers.string(run.topic(), 1, Run.MAX_TOPIC_BYTES);
+            headers.varint(run.firstSequence());
+            headers.varint(run.messages().count());
+            headers.varint(run.messages().bytes().length);
+            bodies.add(ByteBuffer.wrap(run.messages().bytes()));
+            count += run.messages().count();
+        }
+        byte[] joined = join(bodies);
+        return new Runs(count, count, headers.position() + joined.length, headers.toByteArray(), NONE, joined);
+    }
+
+    // A whole array is not copied, so the messages of a batch with one topic never are.
+    private static byte[] join(List<ByteBuffer> parts) {
+        int bytes = 0;
+        for (ByteBuffer part : parts) bytes += part.remaining();
+        if (parts.size() == 1 && parts.getFirst().capacity() == bytes)
+            return parts.getFirst().array();
+        ByteBuffer joined = ByteBuffer.allocate(bytes);
+        for (ByteBuffer part : parts) joined.put(part);
+        return joined.array();
+    }
+
+    Cursor cursor() {
+        return new Cursor(this);
+    }
+
+    /** Returns a cursor that must not be asked for bodies. */
+    static Cursor cursor(byte[] headers) {
+        return new Runs(0, 0, 0, headers, NONE, NONE).cursor();
+    }
+
+    int presentBytes() {
+        return headers.length + bodies.length;
+    }
+
+    /** Returns whether a body of one of these topics is omitted. */
+    boolean lacks(TopicFilter topics) {
+        if (omitted.length == 0) return false;
+        for (Cursor run = cursor(); run.next(); ) if (!run.isPresent() && topics.contains(run.bucket())) return true;
+        return false;
+    }
+
+    /** Returns a copy with only the bodies of these buckets. */
+    Runs filter(IntPredicate buckets) {
+        return select(run -> run.isPresent() && buckets.test(run.bucket()) ? run.body() : null);
+    }
+
+    /** Returns a copy that also has the bodies of another copy. */
+    Runs merge(Runs other) {
+        if (!Arrays.equals(headers, other.headers)) return this;
+        Cursor theirs = other.cursor();
+        return select(ours -> {
+            Cursor run = theirs.next() && theirs.isPresent() ? theirs : ours;
+            return run.isPresent() ? run.body() : null;
+        });
+    }
+
+    private Runs select(Function<Cursor, @Nullable ByteBuffer> bodyOf) {
+        List<ByteBuffer> selected = new ArrayList<>();
+        BitSet without = new BitSet();
+        int present = 0;
+        for (Cursor run = cursor(); run.next(); ) {
+            ByteBuffer body = bodyOf.apply(run);
+            if (body == null) {
+                without.set(run.index);
+            } else {
+                selected.add(body);
+                present += run.count;
+            }
+        }
+        byte[] bits = without.toByteArray();
+        return Arrays.equals(bits, omitted) ? this : new Runs(count, present, fullBytes, headers, bits, join(selected));
+    }
+
+    @Override
+    public Runs visitFields(Fields f) {
+        Runs visited = new Runs(
+                0,
+                0,
+                0,
+                f.bytes(headers, Messages.MAX_BATCH_BYTES),
+                f.bytes(omitted, Messages.MAX_BATCH_BYTES / 8),
+                f.bytes(bodies, TopicMessage.MAX_BYTES));
+        return f.isReading() ? visited.validate(f) : this;
+    }
+
+    /** Checks arrays from the network, and returns them with their totals. */
+    private Runs validate(Fields f) {
+        int messages = 0;
+        int present = 0;
+        int bodyBytes = 0;
+        Cursor run = cursor();
+        while (run.next()) {
+            messages += run.count;
+            if (run.isPresent()) present += run.count;
+            bodyBytes += run.bodyBytes;
+            f.check(run.hasValidTopic() && run.firstSequence > 0 && run.count > 0);
+            f.check(run.count <= Math.max(1, run.bodyBytes));
+            f.check(bodyBytes <= TopicMessage.MAX_BYTES && run.bodyEnd <= bodies.length);
+            if (run.isPresent() && run.count > 1) f.check(Messages.fill(run.count, run.body()));
+        }
+        f.check(messages > 0 && run.bodyEnd == bodies.length && omitted.length <= run.index / 8 + 1);
+        return new Runs(messages, present, headers.length + bodyBytes, headers, omitted, bodies);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Runs runs
+                && Arrays.equals(headers, runs.headers)
+                && Arrays.equals(omitted, runs.omitted)
+                && Arrays.equals(bodies, runs.bodies);
+    }
+
+    @Override
+    public int hashCode() {
+        return Arrays.hashCode(headers);
+    }
+
+    /** Visits the runs in order. */
+    static final class Cursor {
+        private final Runs runs;
+        private final ByteBuffer rest;
+        private int index = -1;
+        private int topicOffset;
+        private int topicBytes;
+        private long firstSequence;
+        private int count;
+        private int bodyBytes;
+        private int bodyEnd;
+
+        private Cursor(Runs runs) {
+            this.runs = runs;
+            rest = ByteBuffer.wrap(runs.headers);
+        }
+
+        /** Moves to the next run. Returns false if there is none. */
+        boolean next() {
+            if (!rest.hasRemaining()) return false;
+            index++;
+            topicBytes = (int) Wire.varint(rest, Run.MAX_TOPIC_BYTES);
+            Wire.require(rest, topicBytes);
+            topicOffset = rest.position();
+            rest.position(topicOffset + topicBytes);
+            firstSequence = Wire.varint(rest, TopicMessage.MAX_NUMBER);
+            count = (int) Wire.varint(rest, Messages.MAX_BATCH_BYTES);
+            bodyBytes = (int) Wire.varint(rest, TopicMessage.MAX_BYTES);
+            if (isPresent()) bodyEnd += bodyBytes;
+            return true;
+        }
+
+        // Malformed UTF-8 grows when it is decoded, and the name must still fit when this node sends it.
+        private boolean hasValidTopic() {
+            return topicBytes > 0
+                    && (3 * topicBytes <= Run.MAX_TOPIC_BYTES || Wire.utf8Size(topic()) <= Run.MAX_TOPIC_BYTES);
+        }
+
+        String topic() {
+            return new String(runs.headers, topicOffset, topicBytes, StandardCharsets.UTF_8);
+        }
+
+        int bucket() {
+            return TopicFilter.bucket(runs.headers, topicOffset, topicBytes);
+        }
+
+        long firstSequence() {
+            return firstSequence;
+        }
+
+        long lastSequence() {
+            return Math.min(firstSequence + count - 1, TopicMessage.MAX_NUMBER);
+        }
+
+        boolean isPresent() {
+            return index / 8 >= runs.omitted.length || (runs.omitted[index / 8] >> index % 8 & 1) == 0;
+        }
+
+        /** Returns the messages of a run that is present. They do not keep those of other topics in memory. */
+        Messages messages() {
+            byte[] all = runs.bodies;
+            return new Messages(
+                    count, bodyBytes == all.length ? all : Arrays.copyOfRange(all, bodyEnd - bodyBytes, bodyEnd));
+        }
+
+        private ByteBuffer body() {
+            return ByteBuffer.wrap(runs.bodies, bodyEnd - bodyBytes, bodyBytes);
+        }
+    }
+}

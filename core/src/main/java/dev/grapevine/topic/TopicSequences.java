@@ -1,0 +1,151 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.topic.TopicContext.Timer;
+import dev.grapevine.topic.TopicMessage.TopicEnd;
+import java.util.LinkedHashMap;
+import java.util.List;
+
+/**
+ * The last sequence number of each topic in one log, which tells the topics that lost batches belonged to. A loss starts as a
+ * number of messages. Each topic whose numbers then jump accounts for some, and what remains is reported without a topic. So
+ * this is only a cache: forgetting a topic costs precision, but never hides a loss.
+ */
+final class TopicSequences {
+    /** How many topics are remembered after their last batch is evicted. */
+    static final int MAX_IDLE = 256;
+
+    // A batch with more has so many topics that looking them up would take a quarter of the time for its messages.
+    private static final int MAX_HEADER_BYTES = 2_048;
+    private static final int MIN_TOPICS = 4; // whatever the other logs use
+    private static final int BUFFER_BYTES_PER_TOPIC = 1_024;
+    private static final long ATTRIBUTION_NANOS = 10_000_000_000L; // time for the batches after a gap to arrive
+
+    private static final class Last {
+        long sequence;
+        long number; // of its batch
+    }
+
+    private final TopicContext context;
+    private final PublisherId publisher;
+    private final LinkedHashMap<String, Last> topics = new LinkedHashMap<>(2, 0.75f, true); // longest idle first
+    private boolean hasAllTopics;
+    private boolean assignsNumbers;
+    private long lost; // messages whose topic is not known yet
+    private long skipped; // the same for those that need no report
+    private long skippedUpTo; // the last batch with such messages
+
+    TopicSequences(TopicContext context, PublisherId publisher) {
+        this.context = context;
+        this.publisher = publisher;
+        hasAllTopics = !publisher.isContinued();
+    }
+
+    boolean contains(String topic) {
+        return topics.containsKey(topic);
+    }
+
+    long next(String topic) {
+        assignsNumbers = true;
+        Last last = topics.get(topic);
+        return last == null ? 1 : last.sequence + 1;
+    }
+
+    /** Handles the next batch in order. */
+    void onBatch(long number, Runs runs) {
+        if (runs.headers().length > MAX_HEADER_BYTES && lost == 0 && !assignsNumbers) {
+            onSkipped(runs.count(), number);
+            return;
+        }
+        for (Runs.Cursor run = runs.cursor(); run.next(); )
+            advance(run.topic(), run.firstSequence() - 1, run.lastSequence(), number);
+    }
+
+    /** Handles a peer's word on where a topic ended in the batches that were just given up. */
+    void onEnd(TopicEnd end) {
+        Last last = topics.get(end.topic());
+        if (last == null || last.number < end.number())
+            advance(end.topic(), end.sequence(), end.sequence(), end.number());
+    }
+
+    private void advance(String topic, long missingUpTo, long sequence, long number) {
+        Last last = topics.get(topic);
+        boolean isKnown = last != null || hasAllTopics;
+        if (last == null) last = add(topic);
+        if (isKnown && missingUpTo > last.sequence) attribute(topic, last, missingUpTo);
+        last.sequence = sequence;
+        last.number = number;
+    }
+
+    private Last add(String topic) {
+        boolean isFull = context.trackedTopics >= context.settings.bufferBytes() / BUFFER_BYTES_PER_TOPIC;
+        if (isFull && topics.size() >= MIN_TOPICS) forgetOldest();
+        Last last = new Last();
+        topics.put(topic, last);
+        context.trackedTopics++;
+        return last;
+    }
+
+    private void attribute(String topic, Last last, long missingUpTo) {
+        long missing = missingUpTo - last.sequence;
+        if (skipped != 0 && last.number < skippedUpTo) {
+            skipped -= missing;
+        } else if (missing <= lost) {
+            lost -= missing;
+            if (lost == 0) context.timers.cancel(new Timer.Attribute(this));
+            context.publishLost(publisher, topic, last.sequence + 1, missingUpTo);
+        }
+    }
+
+    void onLost(long messages) {
+        if (messages <= 0) return;
+        lost += messages;
+        context.setIfUnset(new Timer.Attribute(this), context.nowNanos + ATTRIBUTION_NANOS);
+    }
+
+    /** Notes messages in batches up to {@code number} whose headers this node does not read, and that are no loss. */
+    void onSkipped(long messages, long number) {
+        if (messages <= 0) return;
+        skipped += messages;
+        skippedUpTo = number;
+    }
+
+    /** Reports the lost messages that no topic has accounted for. */
+    void reportRemainder() {
+        PublisherLog log = context.logs.get(publisher.key());
+        if (log != null && log.awaitsBatchAfterLoss()) { // its header will tell
+            context.timers.set(new Timer.Attribute(this), context.nowNanos + ATTRIBUTION_NANOS);
+            return;
+        }
+        if (!context.subscribed.isEmpty()) {
+            context.lost += lost;
+            context.publish(new TopicEvent.LostOnUnknownTopics(publisher, lost));
+        }
+
+        if (log != null) onSkipped(lost, log.contiguousUpTo());
+        lost = 0;
+    }
+
+    /** Returns the topics whose last batch is at most {@code number}, as far as they are among the longest idle. */
+    List<TopicEnd> endsUpTo(long number) {
+        return topics.entrySet().stream()
+                .limit(MAX_IDLE)
+                .filter(topic -> topic.getValue().number <= number)
+                .map(topic -> new TopicEnd(topic.getKey(), topic.getValue().sequence, topic.getValue().number))
+                .toList();
+    }
+
+    /** Forgets topics whose last batch precedes {@code number}, down to {@link #MAX_IDLE}. */
+    void trim(long number) {
+        while (topics.size() > MAX_IDLE && topics.firstEntry().getValue().number < number) forgetOldest();
+    }
+
+    void clear() {
+        while (!topics.isEmpty()) forgetOldest();
+    }
+
+    private void forgetOldest() {
+        topics.pollFirstEntry();
+        context.trackedTopics--;
+        hasAllTopics = false;
+    }
+}
