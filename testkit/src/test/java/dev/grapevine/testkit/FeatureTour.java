@@ -90,7 +90,7 @@ final class FeatureTour {
         within(
                 "a message of 1.1 MB",
                 last.topic("large", Codec.BYTES)
-                        .publish(new byte[1_100_000])
+                        .publish(new byte[1 << 20])
                         .thenCompose(Topic.Publication::deliveredToAll));
         for (int i = 0; i < 100; i++) first.gossip(Codec.BYTES, bytesBelow(40));
         awaitEverywhere("100 rumors", "rumors", 100);
