@@ -154,13 +154,12 @@ final class EventLogger {
                         Level.WARN,
                         "the member at " + cutOff.member() + " is too slow for its topics; "
                                 + cutOff.publisher().origin() + " no longer waits for it, so it may lose messages");
-            case StateEvent.ValueLost value -> {
-                LostValue lost = LostValue.of(value);
+            case StateEvent.SiblingsDropped dropped ->
                 write(
                         Level.WARN,
-                        "no reachable member has the " + lost.sizeBytes() + " bytes of " + lost.collection() + "/"
-                                + lost.key() + "; the key shows its previous value or a later one");
-            }
+                        "the concurrent values of " + dropped.key().namespace().substring(1) + "/"
+                                + dropped.key().name() + " exceed " + dropped.limitBytes()
+                                + " bytes; dropped the largest " + dropped.count());
             case StateEvent.CapacityExceeded(long bytes, long limit) ->
                 write(
                         Level.ERROR,

@@ -88,6 +88,7 @@ public final class Grapevine implements AutoCloseable {
     private final ListenerRegistry listeners;
     private final PublishBuffer topics;
     private final OpenTopics openTopics = new OpenTopics();
+    private final Replica replica;
     private final ReplicatedState state;
     private final Rpc rpc;
     private final DecodingFailures decodingFailures;
@@ -127,8 +128,8 @@ public final class Grapevine implements AutoCloseable {
         this.resources = resources;
         this.listeners = listeners;
         this.decodingFailures = new DecodingFailures(name, driver, listeners, this::members);
-        this.state = new ReplicatedState(
-                new Replica(name, driver, machine.state(), listeners), resources.store(), decodingFailures);
+        this.replica = new Replica(name, driver, machine.state(), listeners);
+        this.state = new ReplicatedState(replica, resources.store(), decodingFailures);
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
         this.rings = new RingRegistry(name, driver, resources.store());
         RpcDispatcher handlers =
@@ -136,7 +137,11 @@ public final class Grapevine implements AutoCloseable {
         this.topics = new PublishBuffer(
                 name, driver, router, machine.settings().protocols().bufferBytes());
         this.gracefulLeave = new GracefulLeave(
-                name, driver, listeners, () -> rings.handOff().thenRun(topics::beforeDrain), config.drainTimeout);
+                name,
+                driver,
+                listeners,
+                () -> rings.handOff().thenRun(topics::beforeDrain).thenRun(replica.writes()::stopAccepting),
+                config.drainTimeout);
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);
         this.rpc = new Rpc(handlers, new OwnerRequests(driver, handlers, rings, this::snapshot), decodingFailures);
         router.setInternalHandler(event -> {
@@ -690,6 +695,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     private void stop() {
+        replica.writes().stopAccepting();
         driver.close();
         resources.release();
     }

@@ -71,7 +71,7 @@ public final class LwwMap<V> {
 
     /** Like {@link #keys()}, but copies and sorts only the keys with this prefix. It still visits all keys. */
     public Set<String> keys(String prefix) {
-        return replica.names(namespace, prefix);
+        return replica.names("", namespace, prefix);
     }
 
     /**
@@ -85,7 +85,7 @@ public final class LwwMap<V> {
     /**
      * Sets the value of a key.
      *
-     * @return completes when the write is applied locally, which waits while other members cannot keep up; fails if a limit
+     * @return completes when the write is accepted locally, which waits while other members cannot keep up; fails if a limit
      *     is exceeded, such as that of the memory for waiting writes
      * @throws IllegalArgumentException if the codec cannot encode the value, or cannot decode the result
      */
@@ -97,7 +97,7 @@ public final class LwwMap<V> {
      * Sets a value that {@linkplain ReplicatedState expires}. The key is then absent, as after a delete at the time of this
      * write: older writes stay hidden, and newer ones are not affected.
      *
-     * @param timeToLive from when the write is applied, rounded up to milliseconds
+     * @param timeToLive from when the write is accepted, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
     public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {

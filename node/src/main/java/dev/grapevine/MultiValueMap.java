@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * carts.put("alice", merge(cart.values()), cart);
  * }</pre>
  *
+ * <p>The siblings of a key take at most 8 MiB, at 32 bytes plus the value each. A write that would exceed that fails as {@code
+ * TOO_LARGE}. If concurrent writes of several members do, the largest are dropped, with a warning in the log.
+ *
  * @param <V> the type of the values
  */
 public final class MultiValueMap<V> {
@@ -79,7 +82,7 @@ public final class MultiValueMap<V> {
      * @throws DecodingException if the codec rejects any of them, since a merge of the others would lose it
      */
     public Read<V> get(String key) {
-        return read(key, replica.store().get(StateKey.shared(namespace, key)));
+        return read(key, replica.entry(StateKey.shared(namespace, key)));
     }
 
     private Read<V> read(String key, @Nullable Entry entry) {
@@ -101,7 +104,7 @@ public final class MultiValueMap<V> {
 
     /** Like {@link #keys()}, but copies and sorts only the keys with this prefix. It still visits all keys. */
     public Set<String> keys(String prefix) {
-        return replica.names(namespace, prefix);
+        return replica.names("", namespace, prefix);
     }
 
     /**
@@ -130,7 +133,7 @@ public final class MultiValueMap<V> {
      * Sets a key to a value that {@linkplain ReplicatedState expires}, superseding all siblings on the local replica. Each
      * sibling expires on its own.
      *
-     * @param timeToLive from when the write is applied, rounded up to milliseconds
+     * @param timeToLive from when the write is accepted, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
     public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {

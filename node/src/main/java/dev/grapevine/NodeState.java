@@ -1,7 +1,6 @@
 package dev.grapevine;
 
 import dev.grapevine.state.Entry;
-import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.wire.Wire;
 import java.time.Duration;
@@ -92,10 +91,8 @@ public final class NodeState<V> {
         Grapevine.checkMemberName(owner);
         String start = stored(prefix);
         Set<String> keys = new TreeSet<>();
-        Namespaces.nodeStateOf(replica.store(), owner).forEach((key, entry) -> {
-            if (entry.hasValue() && key.name().startsWith(start) && !isReserved.test(key.name()))
-                keys.add(key.name().substring(viewPrefix.length()));
-        });
+        for (String key : replica.names(owner, "", start))
+            if (!isReserved.test(key)) keys.add(key.substring(viewPrefix.length()));
         return keys;
     }
 
@@ -113,8 +110,8 @@ public final class NodeState<V> {
      * Sets a key in this node's state.
      *
      * @param key at most 255 bytes of UTF-8
-     * @param value at most 16 MiB when encoded
-     * @return completes when the write is applied locally; fails if a limit is exceeded
+     * @param value at most 4 MiB when encoded
+     * @return completes when the write is accepted locally; fails if a limit is exceeded
      * @throws IllegalArgumentException if the codec cannot encode the value, or cannot decode the result
      */
     public CompletableFuture<WriteResult> put(String key, V value) {
@@ -125,7 +122,7 @@ public final class NodeState<V> {
      * Sets a key in this node's state to a value that {@linkplain ReplicatedState expires}, also if this node has failed by
      * then.
      *
-     * @param timeToLive from when the write is applied, rounded up to milliseconds
+     * @param timeToLive from when the write is accepted, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
     public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {

@@ -63,7 +63,7 @@ public final class ORSet<E> {
      */
     public Set<E> elements() {
         Set<E> elements = new LinkedHashSet<>();
-        for (String key : replica.names(namespace, "")) elementOf(key).ifPresent(elements::add);
+        for (String key : replica.names("", namespace, "")) elementOf(key).ifPresent(elements::add);
         return elements;
     }
 

@@ -1,9 +1,9 @@
 package dev.grapevine;
 
-import dev.grapevine.state.CounterState;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent.Changed;
+import dev.grapevine.state.StateKey;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,16 +18,17 @@ import java.util.function.LongConsumer;
 public final class PNCounter {
     private final Replica replica;
     private final String name;
+    private final StateKey key; // by which increments are coalesced
 
     PNCounter(Replica replica, String name) {
         this.replica = replica;
-        Namespaces.counter(name); // validates it
+        this.key = StateKey.shared(Namespaces.counter(name), "");
         this.name = name;
     }
 
     /** Returns the sum of all changes on the local replica. One that arrives during the call counts once or not at all. */
     public long value() {
-        return CounterState.value(replica.store(), name);
+        return replica.counterValue(name, key);
     }
 
     /**
@@ -36,7 +37,7 @@ public final class PNCounter {
      * @param delta positive or negative, at most 2^40 in magnitude
      */
     public CompletableFuture<WriteResult> add(long delta) {
-        return replica.update(new StateCommand.Increment(name, delta));
+        return replica.update(key, new StateCommand.Increment(name, delta));
     }
 
     /** Adds a listener for the value. Rapid changes may be coalesced. */

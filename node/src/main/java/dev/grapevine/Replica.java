@@ -1,6 +1,9 @@
 package dev.grapevine;
 
+import dev.grapevine.internal.CommandRejectedException;
+import dev.grapevine.recording.Entry;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.state.CounterState;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
@@ -10,6 +13,7 @@ import dev.grapevine.state.StateStore;
 import dev.grapevine.state.VersionVector;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,21 +21,24 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The local replica, shared by all of a node's collections. Reads run on the caller's thread; writes are commands to
  * the machine.
  */
-record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, WriteBatcher writes) {
+record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, WriteBuffer writes) {
     Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners) {
-        this(owner, driver, machine, listeners, new WriteBatcher(driver, machine.settings()));
+        this(owner, driver, machine, listeners, new WriteBuffer(driver, machine));
     }
 
-    /** Returns the store. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
+    /** Returns the store, which may lack accepted writes. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
     StateStore store() {
         beforeRead();
         return machine.store();
@@ -47,18 +54,109 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         Function<String, byte @Nullable []> values = machine.store().latestValues(node, namespace);
         return name -> {
             beforeRead();
+            List<AcceptedWrites> batches = writes.unapplied();
+            if (!batches.isEmpty()
+                    && latest(batches, new StateKey(node, namespace, name)) instanceof StateCommand.Write write)
+                return Optional.ofNullable(write.value()).map(byte[]::clone);
             return Optional.ofNullable(values.apply(name));
         };
     }
 
-    /** Returns the keys of a namespace that have this prefix and a value, in ascending order. */
-    Set<String> names(String namespace, String prefix) {
+    private static StateCommand.@Nullable Update latest(List<AcceptedWrites> batches, StateKey key) {
+        for (int i = batches.size() - 1; i >= 0; i--) {
+            StateCommand.Update update = batches.get(i).get(key);
+            if (update != null) return update;
+        }
+        return null;
+    }
+
+    /** Returns an entry with its versions. An accepted write has none yet, so this waits for the event loop if there is one. */
+    @Nullable
+    Entry entry(StateKey key) {
+        StateStore store = store();
+        return latest(writes.unapplied(), key) == null ? store.get(key) : driver.read(() -> store.get(key));
+    }
+
+    /** Returns the keys of a node's state or a collection that have this prefix and a value, in ascending order. */
+    Set<String> names(String node, String namespace, String prefix) {
         StateKey.checkName(Objects.requireNonNull(prefix, "prefix must not be null"));
+        StateStore store = store();
+        Map<StateKey, Boolean> accepted = presence(writes.unapplied());
         Set<String> names = new TreeSet<>();
-        Namespaces.forEachEntry(store(), namespace, (key, entry) -> {
+        BiConsumer<StateKey, Entry> collector = (key, entry) -> {
             if (entry.hasValue() && key.name().startsWith(prefix)) names.add(key.name());
+        };
+        if (node.isEmpty()) Namespaces.forEachEntry(store, namespace, collector);
+        else Namespaces.nodeStateOf(store, node).forEach(collector);
+        accepted.forEach((key, hasValue) -> {
+            if (!key.owner().equals(node)
+                    || !key.namespace().equals(namespace)
+                    || !key.name().startsWith(prefix)) return;
+            if (hasValue) names.add(key.name());
+            else names.remove(key.name());
         });
         return names;
+    }
+
+    private static Map<StateKey, Boolean> presence(List<AcceptedWrites> batches) {
+        Map<StateKey, Boolean> presence = new HashMap<>();
+        for (AcceptedWrites batch : batches) batch.addPresenceTo(presence);
+        return presence;
+    }
+
+    /** Returns the number of keys with a value. */
+    int size() {
+        StateStore store = store();
+        return (int) sum(writes.unapplied(), batches -> {
+            long size = store.size();
+            for (Map.Entry<StateKey, Boolean> write : presence(batches).entrySet()) {
+                Entry stored = store.get(write.getKey());
+                size += (write.getValue() ? 1 : 0) - (stored != null && stored.hasValue() ? 1 : 0);
+            }
+            return size;
+        });
+    }
+
+    /** Returns the value of a counter whose increments have this key. */
+    long counterValue(String name, StateKey key) {
+        StateStore store = store();
+        return sum(
+                writes.unapplied().stream()
+                        .filter(batch -> batch.get(key) != null)
+                        .toList(),
+                batches -> {
+                    long value = CounterState.value(store, name);
+                    for (AcceptedWrites batch : batches)
+                        if (batch.get(key) instanceof StateCommand.Increment increment) value += increment.delta();
+                    return value;
+                });
+    }
+
+    /** Sums over the store and the batches that it lacks. One that is being applied could count twice, so it is waited for. */
+    private static long sum(List<AcceptedWrites> batches, ToLongFunction<List<AcceptedWrites>> total) {
+        for (int i = 0; i < batches.size(); i++) {
+            AcceptedWrites oldest = batches.get(i);
+            long sum = oldest.isTaken() ? 0 : total.applyAsLong(batches.subList(i, batches.size()));
+            if (!oldest.isTaken()) return sum;
+            oldest.lastWrites.exceptionally(error -> List.of()).join();
+        }
+        return total.applyAsLong(List.of());
+    }
+
+    /** Starts an action once the writes that were accepted so far are applied. */
+    <T> CompletableFuture<T> afterAcceptedWrites(Supplier<CompletableFuture<T>> action) {
+        List<AcceptedWrites> batches = writes.unapplied();
+        if (batches.isEmpty()) return action.get();
+        CompletableFuture<Boolean> applied = driver.promise();
+        batches.getLast()
+                .lastWrites
+                .whenCompleteAsync(
+                        (last, error) -> {
+                            if (error == null) applied.complete(true);
+                            else applied.completeExceptionally(error);
+                        },
+                        driver.executor());
+        return applied.thenCompose(done -> action.get());
     }
 
     /**
@@ -91,6 +189,7 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
             long timeToLiveMillis) {
         byte[] copy = value == null ? null : value.clone();
         return update(
+                key,
                 new StateCommand.Write(key, copy, context == null ? null : context.bytes(), lww, timeToLiveMillis));
     }
 
@@ -99,16 +198,25 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         List<StateCommand.Write> updates = new ArrayList<>(values.size());
         values.forEach(
                 (name, value) -> updates.add(new StateCommand.Write(keys.apply(name), value.clone(), null, lww)));
-        updates.forEach(StateCommand.Write::check);
+        try {
+            updates.forEach(StateCommand.Write::check);
+        } catch (CommandRejectedException e) {
+            return driver.failed(new RejectedException(e.reason(), e.getMessage()));
+        }
         CompletableFuture<WriteResult> all = driver.promise();
-        all.complete(new WriteResult(null, driver));
-        for (StateCommand.Write update : updates) all = all.thenCombine(writes.add(update), (earlier, later) -> later);
+        all.complete(new WriteResult(null, new CompletableFuture<>(), driver));
+        for (StateCommand.Write update : updates)
+            all = all.thenCombine(writes.add(update.key(), update), (earlier, later) -> later);
         return all;
     }
 
-    CompletableFuture<WriteResult> update(StateCommand.Update update) {
-        update.check();
-        return writes.add(update);
+    CompletableFuture<WriteResult> update(StateKey key, StateCommand.Update update) {
+        try {
+            update.check();
+        } catch (CommandRejectedException e) {
+            return driver.failed(new RejectedException(e.reason(), e.getMessage()));
+        }
+        return writes.add(key, update);
     }
 
     Subscription listen(Predicate<StateKey> keys, Consumer<StateEvent.Changed> listener) {

@@ -1,13 +1,10 @@
 package dev.grapevine;
 
 import dev.grapevine.core.RejectionReason;
-import dev.grapevine.state.StateEvent;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +17,12 @@ import org.jspecify.annotations.Nullable;
  * node.state().lwwMap("config", Codec.STRING).put("mode", "blue").join().replicatedToAll().join();
  * }</pre>
  *
- * <p><b>Reads</b> run on the caller's thread, take no lock and do not delay the node. Only the first read of a thread
- * whose writes may be unfinished waits for the node, so that it usually sees them.
+ * <p><b>Writes</b> are accepted on the caller's thread, and their futures are usually complete at once. Writes of one key that
+ * follow each other faster than the node takes them are coalesced, so listeners may see only the last. A write waits while
+ * other members cannot keep up. A value has at most 4 MiB; beyond that the future fails as {@code TOO_LARGE}.
+ *
+ * <p><b>Reads</b> run on the caller's thread, take no lock and do not delay the node. They wait for it only right after a write:
+ * one of this thread that is unfinished, or one to the same counter or key of a {@link MultiValueMap}.
  * <ul>
  * <li>A read sees every write of this node whose future has completed, and a read in a listener sees that listener's
  *     change, or something later. A write that waits for flow control is not visible yet, even to its writer.
@@ -88,18 +89,6 @@ public final class ReplicatedState {
         return new ReplicationStatus(replica);
     }
 
-    /**
-     * Adds a listener for values above 1 KiB whose bytes no reachable member has, usually because the writer crashed
-     * while sending them. The key shows its previous value or a later one. If a holder returns before the key is
-     * written again, the value appears after all.
-     */
-    public Subscription onValueLost(Consumer<? super LostValue> listener) {
-        Objects.requireNonNull(listener, "listener must not be null");
-        return replica.listeners().add("lost values", StateEvent.ValueLost.class::isInstance, event -> {
-            if (event instanceof StateEvent.ValueLost lost) listener.accept(LostValue.of(lost));
-        });
-    }
-
     /** Like {@link #flush(Duration)}, with a timeout of 30 s. */
     public CompletableFuture<Void> flush() {
         return flush(Waits.DEFAULT_TIMEOUT);
@@ -117,9 +106,10 @@ public final class ReplicatedState {
             return replica.driver()
                     .failed(new RejectedException(
                             RejectionReason.UNSUPPORTED, "cannot flush: " + replica.owner() + " has no dataDirectory"));
-        CompletableFuture<Void> flushed = replica.driver().adopt(store.flush().exceptionally(error -> {
-            throw flushFailure(error);
-        }));
+        CompletableFuture<Void> flushed = replica.afterAcceptedWrites(() -> replica.driver()
+                .adopt(store.flush().exceptionally(error -> {
+                    throw flushFailure(error);
+                })));
         if (flushed.isDone()) return flushed;
         CompletableFuture<Void> timer = replica.driver().promise();
         timer.orTimeout(timeoutNanos, TimeUnit.NANOSECONDS).whenComplete((cancelled, timedOut) -> {

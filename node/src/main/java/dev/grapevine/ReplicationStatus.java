@@ -50,7 +50,7 @@ public final class ReplicationStatus {
 
     /** Returns the number of keys with a value. */
     public int size() {
-        return replica.store().size();
+        return replica.size();
     }
 
     /** Returns the number of tombstones kept because some member may not have seen them yet. */

@@ -2,21 +2,25 @@ package dev.grapevine;
 
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.LocalWrite;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.ReplicationProgress;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A write that was applied to the local replica. It replicates asynchronously; use this object to wait for that. */
+/** A write that this node has accepted. It replicates asynchronously; use this object to wait for that. */
 public final class WriteResult {
-    private final @Nullable LocalWrite update; // null after a putAll of no keys
+    private final @Nullable StateKey key; // null after a putAll of no keys
+    private final CompletableFuture<List<LocalWrite>> applied; // writes whose replication implies that of this one
     private final Driver driver;
 
-    WriteResult(@Nullable LocalWrite update, Driver driver) {
-        this.update = update;
+    WriteResult(@Nullable StateKey key, CompletableFuture<List<LocalWrite>> applied, Driver driver) {
+        this.key = key;
+        this.applied = applied;
         this.driver = driver;
     }
 
@@ -29,7 +33,7 @@ public final class WriteResult {
      * Returns a future that completes when every live member has this write or one that supersedes it. Members that
      * join meanwhile are included, and those that leave or fail are not; see {@link ReplicationResult#viewChanged}. A
      * member counts only once it also has all of this node's earlier writes of the same kind (shared collections, or node
-     * state), including large values.
+     * state).
      *
      * <p>It does not complete while half of the members or more have failed together (within 20 s of each other) and no others have taken their places,
      * because this node may then be in a minority partition.
@@ -74,22 +78,27 @@ public final class WriteResult {
 
     private CompletableFuture<ReplicationResult> whenReplicated(int members, Duration timeout) {
         long timeoutNanos = Waits.toNanos(timeout);
-        if (update == null) return CompletableFuture.completedFuture(new ReplicationResult(List.of(), 0, false));
+        if (key == null) return CompletableFuture.completedFuture(new ReplicationResult(List.of(), 0, false));
 
-        return driver.command(new StateCommand.AwaitReplication(update, members, timeoutNanos))
-                .thenApply(result -> {
-                    Waits.throwIfTimedOut(result, "the replication of " + this, timeout);
-                    ReplicationProgress status = (ReplicationProgress) result;
-                    return new ReplicationResult(status.members(), status.replicas(), status.viewChanged());
-                });
+        var wait =
+                new StateCommand.AwaitReplication(key, 0, 0, members, timeoutNanos); // it follows the write's command
+        if (applied.state() == Future.State.SUCCESS)
+            for (LocalWrite write : applied.resultNow())
+                if (write.key().isShared() == key.isShared())
+                    wait = new StateCommand.AwaitReplication(write, members, timeoutNanos);
+        return driver.command(wait, result -> {
+            Waits.throwIfTimedOut(result, "the replication of " + this, timeout);
+            ReplicationProgress status = (ReplicationProgress) result;
+            return new ReplicationResult(status.members(), status.replicas(), status.viewChanged());
+        });
     }
 
-    /** Returns the key and version of the write. */
+    /** Returns the collection and the key of the write. */
     @Override
     public String toString() {
-        if (update == null) return "no write";
-        StateKey key = update.key();
+        if (key == null) return "no write";
+
         String collection = key.isShared() ? key.namespace().substring(1) : key.owner(); // without the type prefix
-        return collection + "/" + key.name().replace('\0', '#') + ":" + update.version();
+        return Namespaces.isCounter(key.namespace()) ? collection : collection + "/" + key.name();
     }
 }

@@ -68,6 +68,11 @@ public interface ProtocolContext {
     /** Returns the size of the largest message that fits in one packet on any ordinary path, for batching. */
     int maxDatagramBytes();
 
+    /** Returns whether a reliable message from this peer has arrived in part and is making progress, as a long one does on a slow link. */
+    default boolean isReceivingFrom(Address peer) {
+        return false;
+    }
+
     /** Returns the certificate of the member that the message being handled has come from; null without TLS, or if it was relayed. */
     default @Nullable PeerIdentity senderIdentity() {
         return null;

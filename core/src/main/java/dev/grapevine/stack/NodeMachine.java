@@ -265,6 +265,7 @@ public final class NodeMachine implements Machine {
                 || command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.Leave
                 || command instanceof Drain.Start
+                || command instanceof StateCommand.AcceptedBatch
                 || command instanceof CheckPath
                 || command instanceof TlsCommand
                 || command instanceof MemberCommand.SetAddress
@@ -575,6 +576,11 @@ public final class NodeMachine implements Machine {
         @Override
         public boolean batchesReliable() {
             return transport.batchesReliable(membership.liveMembers());
+        }
+
+        @Override
+        public boolean isReceivingFrom(Address peer) {
+            return transport.isReceivingFrom(peer);
         }
 
         @Override

@@ -120,8 +120,8 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     }
 
     private void onCompared(DigestCompared compared, ProtocolContext context, List<Effect<StalenessMessage>> effects) {
-        // A digest covers versions, but not the bytes of large values.
-        if (compared.isEqual && !state.awaitsValues()) confirm(compared.peer, compared.sentNanos);
+
+        if (compared.isEqual) confirm(compared.peer, compared.sentNanos);
         else if (hasState && target == null && context.nowNanos() - lastAskedNanos >= ASK_AFTER_PERIODS * periodNanos)
             ask(List.of(compared.peer), context, effects);
     }
@@ -153,7 +153,7 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     private void onResponse(Address from, Response response, long nowNanos) {
         if (!outstanding.remove(new Asked(from, response.askedNanos()))) return;
         List<SequenceRange> missing = new ArrayList<>(response.ranges());
-        if (state.awaitsValues()) missing.addAll(state.syncRanges()); // somebody has these, even if this peer does not
+
         missing.removeIf(this::isSettled);
         if (missing.isEmpty()) confirm(from, response.askedNanos());
         else if (target == null) target = new Target(from, response.askedNanos(), nowNanos, missing);

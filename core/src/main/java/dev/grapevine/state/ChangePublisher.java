@@ -9,30 +9,32 @@ import java.util.TreeMap;
  * reconciliation may deliver them out of order, so each is held back until its predecessors are here.
  */
 final class ChangePublisher {
-    private final StateReplica replica;
+    private final ReplicaContext context;
     private final TreeMap<Origin, TreeMap<Long, Changed>> heldBack = new TreeMap<>();
 
-    ChangePublisher(StateReplica replica) {
-        this.replica = replica;
+    ChangePublisher(ReplicaContext context) {
+        this.context = context;
     }
 
     void publish() {
-        List<Changed> changes = replica.store.visible.changes;
+        context.store.siblingLimit.dropped.forEach(context::publish);
+        context.store.siblingLimit.dropped.clear();
+        List<Changed> changes = context.store.visible.changes;
         if (changes.isEmpty() && heldBack.isEmpty()) return;
         for (Changed change : changes) {
-            for (Sibling sibling : change.after().siblings()) replica.clock.observe(sibling.timestamp());
+            for (Sibling sibling : change.after().siblings()) context.clock.observe(sibling.timestamp());
             if (isInvisible(change)) continue;
-            if (change.key().isShared() || change.after().isAbsent() || replica.store.visible.isInherited(change.key()))
+            if (change.key().isShared() || change.after().isAbsent() || context.store.visible.isInherited(change.key()))
                 publish(change);
             else {
-                VersionVector context = change.after().context(); // has only its owner's origin
-                heldBack.computeIfAbsent(context.origin(0), key -> new TreeMap<>())
-                        .put(context.version(0), change);
+                VersionVector vector = change.after().context(); // has only its owner's origin
+                heldBack.computeIfAbsent(vector.origin(0), key -> new TreeMap<>())
+                        .put(vector.version(0), change);
             }
         }
         changes.clear();
         heldBack.forEach((origin, waiting) -> {
-            long complete = replica.store.logs.of(origin).complete;
+            long complete = context.store.logs.of(origin).complete;
             while (!waiting.isEmpty() && waiting.firstKey() <= complete)
                 publish(waiting.pollFirstEntry().getValue());
         });
@@ -52,7 +54,7 @@ final class ChangePublisher {
     private void publish(Changed change) {
         if (!change.key().isShared() && isSame(change.before(), change.after()))
             return; // rewritten unchanged after a restart
-        replica.publish(change);
+        context.publish(change);
     }
 
     /** Returns whether the change concerns only values that had already expired. */

@@ -4,7 +4,6 @@ import dev.grapevine.core.Address;
 import dev.grapevine.state.DeltaPacker.Backlog;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Encoded;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,14 +14,33 @@ import java.util.Set;
  * larger is only offered, and the peer pulls it ({@link DeltaPuller}).
  */
 final class DeltaExchange {
-    private final StateReplica replica;
+    private final ReplicaContext context;
+    private final Outbox outbox;
+    private final GossipRounds rounds;
+    private final VersionRefuter refuter;
+    private final FullReconciliation reconciliation;
+    private final DeltaPuller puller;
+    private final PullResponder pulls;
     private final StateStore store;
     private long truncatedNanos = Long.MIN_VALUE / 2; // when the last truncated delta arrived
     private boolean overCapacity;
 
-    DeltaExchange(StateReplica replica) {
-        this.replica = replica;
-        store = replica.store;
+    DeltaExchange(
+            ReplicaContext context,
+            Outbox outbox,
+            GossipRounds rounds,
+            VersionRefuter refuter,
+            FullReconciliation reconciliation,
+            DeltaPuller puller,
+            PullResponder pulls) {
+        this.context = context;
+        this.outbox = outbox;
+        this.rounds = rounds;
+        this.refuter = refuter;
+        this.reconciliation = reconciliation;
+        this.puller = puller;
+        this.pulls = pulls;
+        store = context.store;
     }
 
     // ---- sending ----
@@ -30,9 +48,9 @@ final class DeltaExchange {
     /** Answers a peer that has these versions, by origin hash. */
     void request(Address from, Map<Long, Long> versions) {
         offerStreams(from, versions);
-        boolean isGossip = replica.hasSpareGossipBytes();
-        if (!isGossip && !replica.hasBulkBytes()) replica.pulls.onRequest(from, versions);
-        else if (!sendIfSmall(from, versions, isGossip)) replica.scuttlebutt.offer(from, versions.keySet(), false);
+        boolean isGossip = outbox.hasSpareGossipBytes();
+        if (!isGossip && !outbox.hasBulkBytes()) pulls.onRequest(from, versions);
+        else if (!sendIfSmall(from, versions, isGossip)) outbox.offer(from, versions.keySet(), false);
     }
 
     /**
@@ -41,94 +59,77 @@ final class DeltaExchange {
      */
     void push(Address to, Map<Long, Long> versions) {
         offerStreams(to, versions);
-        if (versions.isEmpty() || replica.hasSpareGossipBytes() && sendIfSmall(to, versions, true)) return;
-        if (!replica.pulls.awaitsBudget()) replica.scuttlebutt.sendDigest(to, versions.keySet());
+        if (versions.isEmpty() || outbox.hasSpareGossipBytes() && sendIfSmall(to, versions, true)) return;
+        if (!outbox.pullsAwaitBudget) outbox.sendDigest(to, versions.keySet());
     }
 
     /** Removes the streams from {@code versions} and offers them: a single delta would be out of date at once. */
     private void offerStreams(Address to, Map<Long, Long> versions) {
         List<Long> streams =
-                versions.keySet().stream().filter(replica::hasStream).toList();
+                versions.keySet().stream().filter(puller::hasStream).toList();
         streams.forEach(versions::remove);
-        if (!streams.isEmpty()) replica.scuttlebutt.offer(to, streams, true);
+        if (!streams.isEmpty()) outbox.offer(to, streams, true);
     }
 
     private boolean sendIfSmall(Address to, Map<Long, Long> versions, boolean isGossip) {
-        List<Backlog> backlog = backlog(to, versions);
+        List<Backlog> backlog = pulls.backlog(to, versions);
         if (backlog.isEmpty()) return true;
-        DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes, false);
+        DeltaPacker packer = new DeltaPacker(store, outbox.datagramBytes, false);
         if (!packer.packSmall(backlog)) return false;
         for (Encoded delta : packer.finish(0)) {
-            if (isGossip) replica.send(to, delta);
-            else replica.sendBulk(to, delta, false);
+            if (isGossip) outbox.send(to, delta);
+            else outbox.sendBulk(to, delta, false);
         }
         return true;
-    }
-
-    /** Returns what a peer with these versions lacks. If it has missed collected tombstones, tells it so instead. */
-    List<Backlog> backlog(Address peer, Map<Long, Long> versions) {
-        List<Backlog> backlog = new ArrayList<>(versions.size());
-        for (Map.Entry<Long, Long> version : versions.entrySet()) {
-            OriginLog log = store.logs.get(version.getKey());
-            long peerVersion = version.getValue();
-            if (log == null || log.maxVersion <= peerVersion && !log.hasOutOfOrderUpdates()) continue;
-            if (peerVersion < log.collected) {
-                Segment notice = Segment.collectedNotice(log.origin, peerVersion, log.collected);
-                replica.send(peer, new Delta(List.of(notice), false));
-                return List.of();
-            }
-            backlog.add(new Backlog(log, Math.min(peerVersion, log.maxVersion)));
-        }
-        return backlog;
     }
 
     // ---- receiving ----
 
     void onDelta(Address from, Delta delta) {
-        long limit = replica.settings.maxBytes();
-        if (store.largeValues.bytes() > 2 * limit) {
-            if (!overCapacity) replica.publish(new StateEvent.CapacityExceeded(store.largeValues.bytes(), limit));
+        long limit = context.settings.maxBytes();
+        if (store.valueBytes() > 2 * limit) {
+            if (!overCapacity) context.publish(new StateEvent.CapacityExceeded(store.valueBytes(), limit));
             overCapacity = true;
             return;
         }
         overCapacity = false;
-        replica.chargeGossip(delta.relayedBytes());
+        outbox.chargeGossip(delta.relayedBytes());
         boolean advanced = false;
         boolean missedTombstones = false;
         Set<StateKey> keysInMessage = new HashSet<>(); // keys in earlier segments; never iterated
         for (Segment segment : delta.segments()) {
             Origin origin = segment.origin();
-            if (origin.equals(replica.nodeStateOrigin)
-                    || origin.equals(replica.sharedOrigin)) { // about this node's own updates
-                replica.refuteIfForged(origin.hash(), segment.lastVersion());
+            if (origin.equals(context.nodeStateOrigin)
+                    || origin.equals(context.sharedOrigin)) { // about this node's own updates
+                refuter.refuteIfForged(origin.hash(), segment.lastVersion());
                 continue;
             }
-            if (!replica.members.accepts(origin)) {
-                replica.scuttlebutt.ignoreNonMember(origin);
+            if (!context.members.accepts(origin)) {
+                rounds.ignoreNonMember(origin);
                 continue;
             }
-            OriginLog log = store.logs.of(replica.members.withSharedName(origin));
+            OriginLog log = store.logs.of(context.members.withSharedName(origin));
             long hashBefore = log.digest();
             missedTombstones |= segment.collected() > log.complete;
             store.apply(segment, keysInMessage);
             if (log.digest() == hashBefore) continue;
-            replica.scuttlebutt.onAdvanced(log);
+            rounds.onAdvanced(log);
             advanced = true;
         }
-        if (missedTombstones) replica.reconciliation.start(from);
-        if (advanced) replica.onRemoteUpdate(delta.relayedBytes() > 0);
+        if (missedTombstones) reconciliation.start(from);
+        if (advanced) rounds.extend(delta.relayedBytes() > 0);
         // One that brings nothing is no progress: repeating it must not put off a full reconciliation.
-        if (delta.more() && advanced) truncatedNanos = replica.nowNanos;
-        if (delta.relayedBytes() == 0) replica.puller.onDelta(from, delta);
+        if (delta.more() && advanced) truncatedNanos = context.nowNanos;
+        if (delta.relayedBytes() == 0) puller.onDelta(from, delta);
     }
 
     /** Returns whether the log may have a gap that ordinary gossip will not fill. */
     boolean isStuck(OriginLog log) {
-        long timeoutNanos = 10 * replica.settings.intervalNanos();
+        long timeoutNanos = 10 * context.settings.intervalNanos();
         // A large transfer is in progress. A full reconciliation now would send it twice.
-        if (replica.nowNanos - truncatedNanos <= timeoutNanos) return false;
+        if (context.nowNanos - truncatedNanos <= timeoutNanos) return false;
         // While this origin's updates still arrive, they usually fill the gap.
         return (log.mayHaveGap() || log.ended && log.hasOutOfOrderUpdates())
-                && replica.nowNanos - log.changedNanos > timeoutNanos;
+                && context.nowNanos - log.changedNanos > timeoutNanos;
     }
 }

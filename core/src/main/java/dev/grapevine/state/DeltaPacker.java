@@ -32,7 +32,9 @@ final class DeltaPacker {
     private Fields out = Fields.growingWriter();
     private boolean isEmpty = true; // the current message has no items
     private boolean isTruncated;
+    private boolean mayOverdraw = true; // the first update is packed whatever its size
     private long remainingBytes;
+    private long packedBytes;
 
     /** An origin whose updates above {@code from} a peer lacks. */
     record Backlog(OriginLog log, long from, int pending) {
@@ -56,6 +58,7 @@ final class DeltaPacker {
 
     /** Packs a backlog and returns whether it fits a few messages. If not, they should not be sent. */
     boolean packSmall(List<Backlog> backlog) {
+        mayOverdraw = false;
         return pack(backlog, (long) MAX_DATAGRAMS * messageBytes);
     }
 
@@ -80,6 +83,11 @@ final class DeltaPacker {
     List<Encoded> finish(int pullId) {
         flush(isTruncated, pullId);
         return packed;
+    }
+
+    /** Returns the size of the updates so far. */
+    long packedBytes() {
+        return packedBytes;
     }
 
     /** Returns the versions up to which the peer will have read, by origin hash. */
@@ -109,8 +117,11 @@ final class DeltaPacker {
             long version = item.version();
             int start = out.position();
             int origins = out.internedCount();
-            put(log.origin, item, previousVersion);
-            if (out.position() - start > remainingBytes && !(isEmpty && packed.isEmpty())) {
+            boolean mayFit = mayOverdraw
+                    || sent.contains(item.key())
+                    || item.requireEntry().valueBytes() <= remainingBytes;
+            if (mayFit) put(log.origin, item, previousVersion);
+            if (!mayFit || out.position() - start > remainingBytes && !mayOverdraw) {
                 out.truncate(start, origins);
                 end(log, from, version - 1, itemsUpToClock);
                 return false;
@@ -127,9 +138,11 @@ final class DeltaPacker {
                 put(log.origin, item, from);
             }
             remainingBytes -= out.position() - start;
+            packedBytes += out.position() - start;
             if (item.requireEntry().context().size() > 1) sent.add(item.key());
             if (version <= log.maxVersion) itemsUpToClock++;
             isEmpty = false;
+            mayOverdraw = false;
             previousVersion = version;
         }
         end(log, from, Long.MAX_VALUE, itemsUpToClock);

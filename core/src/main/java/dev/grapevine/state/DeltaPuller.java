@@ -11,6 +11,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
  * Pulls the updates that peers offer, reliably and one window at a time. The next pull goes out when the last reply has
@@ -21,14 +23,16 @@ final class DeltaPuller {
     private static final int MAX_SOURCES = 32;
     private static final int MAX_ORIGINS = 4096; // per source
     private static final int TIMEOUT_INTERVALS = 5;
+    private static final int KEEPALIVE_INTERVALS = 3; // before the writer takes this node for silent
     private static final int MAX_BACKOFF_SHIFT = 2;
 
     /** A peer that this node pulls from. Exactly one pull is outstanding. */
     private final class Source {
         final LinkedHashMap<Long, Wanted> origins = new LinkedHashMap<>(); // by hash, longest unserved first
-        final PullWindow window = new PullWindow(replica.settings.intervalNanos());
+        final PullWindow window = new PullWindow(context.settings.intervalNanos());
         int pullId;
         long sentNanos;
+        long deadlineNanos;
         long lastReplyNanos; // how long the last reply took
     }
 
@@ -39,36 +43,52 @@ final class DeltaPuller {
         boolean wasPassedOn;
     }
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
+    private final Outbox outbox;
+    private final GossipRounds rounds;
+    private final VersionRefuter refuter;
+    private final WriteSpreader spreader;
+    private final FullReconciliation reconciliation;
     private final Map<Address, Source> sources = new LinkedHashMap<>();
     private final Map<Long, Wanted> pulled = new HashMap<>(); // the origins of all sources; never iterated
     private final Timers<Address> timeouts = new Timers<>();
     private int lastPullId;
     private int backoffShift;
 
-    DeltaPuller(StateReplica replica) {
-        this.replica = replica;
+    DeltaPuller(
+            ReplicaContext context,
+            Outbox outbox,
+            GossipRounds rounds,
+            VersionRefuter refuter,
+            WriteSpreader spreader,
+            FullReconciliation reconciliation) {
+        this.context = context;
+        this.outbox = outbox;
+        this.rounds = rounds;
+        this.refuter = refuter;
+        this.spreader = spreader;
+        this.reconciliation = reconciliation;
     }
 
     boolean isPulling(long origin) {
         return pulled.containsKey(origin);
     }
 
-    /** Returns whether this node pulls the origin as a stream. */
-    boolean isFollowing(long origin) {
+    /** Returns whether this node writes or follows a stream of this origin; see {@link WriteSpreader}. */
+    boolean hasStream(long origin) {
         Wanted wanted = pulled.get(origin);
-        return wanted != null && wanted.isStream;
+        return wanted == null ? spreader.isStreaming(origin) : wanted.isStream;
     }
 
     void onOffer(Address from, Offer offer) {
-        if (replica.reconciliation.isRunning()) return; // it brings the same entries
+        if (reconciliation.isRunning()) return; // it brings the same entries
         boolean isNew = !sources.containsKey(from);
         if (isNew && sources.size() >= MAX_SOURCES) return;
         Source source = sources.getOrDefault(from, new Source());
         for (OriginVersion offered : offer.versions()) {
             if (!isWanted(offered, offer.isStream()) || source.origins.size() >= MAX_ORIGINS) continue;
             Wanted wanted = new Wanted();
-            wanted.advancedNanos = replica.nowNanos;
+            wanted.advancedNanos = context.nowNanos;
             wanted.isStream = offer.isStream();
             source.origins.put(offered.origin(), wanted);
             pulled.put(offered.origin(), wanted);
@@ -80,35 +100,49 @@ final class DeltaPuller {
 
     private boolean isWanted(OriginVersion offered, boolean isStream) {
         long origin = offered.origin();
-        if (replica.isLocalOrigin(origin)) {
-            replica.refuteIfForged(origin, offered.version());
+        if (context.isLocalOrigin(origin)) {
+            refuter.refuteIfForged(origin, offered.version());
             return false;
         }
-        if (isPulling(origin) || replica.scuttlebutt.isIgnored(origin)) return false;
-        return isStream || Scuttlebutt.hasNews(offered, replica.store.logs.get(origin));
+        if (isPulling(origin) || rounds.isIgnored(origin)) return false;
+        return isStream || offered.hasNewsFor(context.store.logs.get(origin));
     }
 
     private long versionOf(long origin) {
-        OriginLog log = replica.store.logs.get(origin);
+        OriginLog log = context.store.logs.get(origin);
         return log == null ? 0 : log.maxVersion;
     }
 
     private void pull(Address peer, Source source) {
-        List<OriginVersion> versions = new ArrayList<>(source.origins.size());
-        source.origins.forEach((origin, wanted) -> {
-            wanted.askedVersion = versionOf(origin);
-            versions.add(new OriginVersion(origin, wanted.askedVersion, 0));
-        });
+        source.origins.forEach((origin, wanted) -> wanted.askedVersion = versionOf(origin));
         lastPullId = lastPullId % Pull.MAX_ID + 1;
         source.pullId = lastPullId;
-        source.sentNanos = replica.nowNanos;
-        restartTimeout(peer, source);
-        replica.sendBulk(peer, new Pull(source.pullId, source.window.bytes(), versions), true);
+        source.sentNanos = context.nowNanos;
+        restartTimeout(source);
+        send(peer, source, source.window.bytes());
     }
 
-    private void restartTimeout(Address peer, Source source) {
-        long timeoutNanos = TIMEOUT_INTERVALS * replica.settings.intervalNanos() << backoffShift;
-        timeouts.set(peer, replica.nowNanos + timeoutNanos + 2 * source.lastReplyNanos);
+    private void send(Address peer, Source source, int maxBytes) {
+        List<OriginVersion> versions = new ArrayList<>(source.origins.size());
+        for (long origin : source.origins.keySet()) {
+            OriginLog log = context.store.logs.get(origin);
+            versions.add(new OriginVersion(origin, versionOf(origin), log != null && log.mayHaveGap() ? 1 : 0));
+        }
+        outbox.sendBulk(peer, new Pull(source.pullId, maxBytes, context.sharedOrigin.hash(), versions), true);
+        scheduleCheck(peer, source);
+    }
+
+    private void scheduleCheck(Address peer, Source source) {
+        timeouts.set(
+                peer,
+                Math.min(
+                        source.deadlineNanos,
+                        context.nowNanos + KEEPALIVE_INTERVALS * context.settings.intervalNanos()));
+    }
+
+    private void restartTimeout(Source source) {
+        long timeoutNanos = TIMEOUT_INTERVALS * context.settings.intervalNanos() << backoffShift;
+        source.deadlineNanos = context.nowNanos + timeoutNanos + 2 * source.lastReplyNanos;
     }
 
     /** Continues after a delta has been applied, if it ends the reply to the outstanding pull. */
@@ -116,24 +150,22 @@ final class DeltaPuller {
         Source source = sources.get(from);
         if (source == null) return;
         if (delta.pullId() != source.pullId) {
-            if (delta.more())
-                restartTimeout(from, source); // a step of the reply; gossip does not show that it will come
+            if (delta.more()) restartTimeout(source); // a step of the reply; gossip does not show that it will come
             return;
         }
         backoffShift = 0;
-        source.lastReplyNanos = replica.nowNanos - source.sentNanos;
+        source.lastReplyNanos = context.nowNanos - source.sentNanos;
         if (delta.more()) source.window.onReply(source.window.bytes(), source.lastReplyNanos);
         boolean hasAdvanced = noteProgress(from, source);
         source.origins.entrySet().removeIf(item -> {
             Wanted wanted = item.getValue();
             boolean mayHaveMore = delta.more()
-                    || wanted.isStream && replica.nowNanos - wanted.advancedNanos < replica.settings.intervalNanos();
-            boolean stays = (wanted.askedVersion < 0 || hasAdvanced && mayHaveMore)
-                    && !replica.scuttlebutt.isIgnored(item.getKey());
+                    || wanted.isStream && context.nowNanos - wanted.advancedNanos < context.settings.intervalNanos();
+            boolean stays = (wanted.askedVersion < 0 || hasAdvanced && mayHaveMore) && !rounds.isIgnored(item.getKey());
             if (!stays) pulled.remove(item.getKey());
             return !stays;
         });
-        if (source.origins.isEmpty() || replica.reconciliation.isRunning()) stop(from);
+        if (source.origins.isEmpty() || reconciliation.isRunning()) stop(from);
         else pull(from, source);
     }
 
@@ -144,10 +176,10 @@ final class DeltaPuller {
             Wanted wanted = source.origins.get(origin);
             if (wanted == null || wanted.askedVersion < 0 || versionOf(origin) <= wanted.askedVersion) continue;
             hasAdvanced = true;
-            wanted.advancedNanos = replica.nowNanos;
+            wanted.advancedNanos = context.nowNanos;
             source.origins.putLast(origin, wanted);
             // Not sooner, or this node could take the followers that the writer has asked.
-            if (wanted.isStream && !wanted.wasPassedOn) replica.spreader.passOn(origin, peer);
+            if (wanted.isStream && !wanted.wasPassedOn) spreader.passOn(origin, peer);
             wanted.wasPassedOn = true;
         }
         return hasAdvanced;
@@ -165,12 +197,21 @@ final class DeltaPuller {
         return timeouts.nextDeadlineNanos();
     }
 
-    void tick() {
-        for (Address silent; (silent = timeouts.pollDue(replica.nowNanos)) != null; ) {
-            // The reply may be under way on a slow link, where asking again and again would only add copies.
-            backoffShift = Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT);
-            stop(silent);
-            replica.continueExchanges(false);
+    /** @param isArriving whether a message from a peer has arrived in part */
+    void tick(Predicate<Address> isArriving) {
+        for (Address peer; (peer = timeouts.pollDue(context.nowNanos)) != null; ) {
+            Source source = Objects.requireNonNull(sources.get(peer));
+            if (isArriving.test(peer)) {
+                restartTimeout(source);
+                send(peer, source, 0);
+            } else if (context.nowNanos < source.deadlineNanos) {
+                scheduleCheck(peer, source);
+            } else {
+                // The reply may be queued on a slow link, where asking again and again would only add copies.
+                backoffShift = Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT);
+                stop(peer);
+                rounds.extend(false);
+            }
         }
     }
 }

@@ -1,11 +1,9 @@
 package dev.grapevine.state;
 
-import dev.grapevine.transfer.ContentId;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,16 +46,17 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     }
 
     /** Visits the form on disk, which also says which values this node has seen expire. */
-    Entry visitStoredFields(Fields f, StateKey key) {
-        return visitFields(f, key, context.visitFields(f), true);
+    Entry visitStoredFields(Fields f, StateKey key, Sibling.ValueCodec values) {
+        return visitFields(f, key, context.visitFields(f), true, values);
     }
 
     /** Visits the siblings of an entry with this version vector. */
     Entry visitFields(Fields f, StateKey key, VersionVector vector) {
-        return visitFields(f, key, vector, false);
+        return visitFields(f, key, vector, false, Value::visitFields);
     }
 
-    private Entry visitFields(Fields f, StateKey key, VersionVector vector, boolean isStored) {
+    private Entry visitFields(
+            Fields f, StateKey key, VersionVector vector, boolean isStored, Sibling.ValueCodec values) {
         // Node state has exactly one origin, its owner's. A shared entry has only shared origins.
         for (int i = 0; i < vector.size() && f.isReading(); i++)
             f.check(vector.origin(i).node().equals(key.owner()) && (key.isShared() || vector.size() == 1));
@@ -66,7 +65,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
                 Integer.MAX_VALUE,
                 4,
                 Sibling.PROTOTYPE,
-                (sibling, fields) -> sibling.visitFields(f, key, vector, isStored));
+                (sibling, fields) -> sibling.visitFields(f, key, vector, isStored, values));
         if (!f.isReading()) return this;
         for (int i = 1; i < visited.size(); i++) f.check(visited.get(i - 1).compareTo(visited.get(i)) < 0);
         return new Entry(vector, List.copyOf(visited));
@@ -100,60 +99,12 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return siblings.size() == other.siblings.size() && siblings.equals(other.siblings);
     }
 
-    /** Returns the total size of the values in bytes, including missing ones. */
+    /** Returns the total size of the values in bytes. */
     long valueBytes() {
         long bytes = 0;
         for (int i = 0; i < siblings.size(); i++)
             bytes += siblings.get(i).value().size();
         return bytes;
-    }
-
-    /** Returns whether all values are small enough to be sent inline. */
-    boolean isSmall() {
-        for (int i = 0; i < siblings.size(); i++) if (siblings.get(i).value().id() != null) return false;
-        return true;
-    }
-
-    /** Returns whether the bytes of all values are available. */
-    boolean isComplete() {
-        for (int i = 0; i < siblings.size(); i++) if (!siblings.get(i).value().isPresent()) return false;
-        return true;
-    }
-
-    /** Returns the large values whose bytes are missing. */
-    List<ContentId> missingValues() {
-        if (isComplete()) return List.of();
-        List<ContentId> missing = new ArrayList<>(1);
-        for (Sibling sibling : siblings) {
-            ContentId id = sibling.value().id();
-            if (id != null && !sibling.value().isPresent()) missing.add(id);
-        }
-        return missing;
-    }
-
-    /** Returns the siblings whose bytes are available. */
-    List<Sibling> presentSiblings() {
-        return siblings.stream().filter(sibling -> sibling.value().isPresent()).toList();
-    }
-
-    /** Returns this entry's large value with its bytes; null if it has none with that id. */
-    @Nullable
-    Value value(ContentId id) {
-        for (Sibling sibling : siblings)
-            if (id.equals(sibling.value().id()) && sibling.value().isPresent()) return sibling.value();
-        return null;
-    }
-
-    /** Returns a copy in which the missing bytes of large values are filled in from {@code lookup}. */
-    Entry withLoadedValues(Function<ContentId, @Nullable Value> lookup) {
-        if (isComplete()) return this;
-        List<Sibling> filled = new ArrayList<>(siblings);
-        filled.replaceAll(sibling -> {
-            ContentId id = sibling.value().isPresent() ? null : sibling.value().id();
-            Value value = id == null ? null : lookup.apply(id);
-            return value == null ? sibling : sibling.withValue(value);
-        });
-        return new Entry(context, List.copyOf(filled));
     }
 
     boolean hasValueOf(Origin origin) {
@@ -225,7 +176,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
             insert(
                     renumbered,
                     sibling.origin().equals(oldOrigin) && sibling.version() == context.get(oldOrigin)
-                            ? sibling.withDot(origin, version)
+                            ? sibling.renumbered(origin, version)
                             : sibling);
         return new Entry(context.with(origin, version), List.copyOf(renumbered));
     }

@@ -22,16 +22,16 @@ final class Expiry {
     private static final long SAMPLE_NANOS = 500_000_000L;
     private static final long TAKEOVER_NANOS = 10_000_000_000L;
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
     private final StateStore store;
     private final Deadlines deadlines;
     private final LinkedHashMap<Origin, Long> departedNanos = new LinkedHashMap<>(); // recent writers, oldest first
     private long sampledNanos = Long.MIN_VALUE / 2;
     private long standsInSinceNanos;
 
-    Expiry(StateReplica replica) {
-        this.replica = replica;
-        this.store = replica.store;
+    Expiry(ReplicaContext context) {
+        this.context = context;
+        this.store = context.store;
         this.deadlines = store.visible.deadlines;
     }
 
@@ -44,7 +44,7 @@ final class Expiry {
         for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--)
             purge(key, this::isResponsibleFor);
         long sleepNanos = remaining == 0 ? 1 : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
-        replica.timers.set(StateReplica.Timer.EXPIRE_VALUES, replica.nowNanos + sleepNanos);
+        context.timers.set(ReplicaContext.Timer.EXPIRE_VALUES, context.nowNanos + sleepNanos);
     }
 
     /** Persists the expiry of values whose deadline passed while the node was down. */
@@ -55,13 +55,13 @@ final class Expiry {
     private void hide(StateKey key) {
         store.visible.put(key, store.visible.table.get(key));
         if (store.visible.isInherited(key)) return;
-        Entry merged = store.getMerged(key);
+        Entry merged = store.entryOf(key);
         store.listener.onReplaced(key, merged, merged);
         purge(key, this::isLocal);
     }
 
     private boolean isLocal(Origin origin) {
-        return origin.equals(replica.sharedOrigin) || origin.equals(replica.nodeStateOrigin);
+        return origin.equals(context.sharedOrigin) || origin.equals(context.nodeStateOrigin);
     }
 
     /**
@@ -69,11 +69,11 @@ final class Expiry {
      * heals, a node briefly takes running writers for failed, and must not end their values by its own clock.
      */
     private void sampleMembers() {
-        long now = replica.nowNanos;
+        long now = context.nowNanos;
         if (now - sampledNanos < SAMPLE_NANOS) return;
-        boolean standsIn = (!replica.isJoining || replica.isColdStart)
-                && replica.members.isFirstLive(replica.nodeStateOrigin.node())
-                && replica.members.aliveCount() >= replica.members.minLive();
+        boolean standsIn = (!context.isJoining || context.isColdStart)
+                && context.members.isFirstLive(context.nodeStateOrigin.node())
+                && context.members.aliveCount() >= context.members.minLive();
         if (!standsIn || now - sampledNanos > TAKEOVER_NANOS) standsInSinceNanos = now;
         sampledNanos = now;
     }
@@ -82,15 +82,15 @@ final class Expiry {
     void onDeparture(Member member) {
         while (!departedNanos.isEmpty() && !isRecent(departedNanos.firstEntry().getValue()))
             departedNanos.pollFirstEntry();
-        departedNanos.putLast(new Origin(member.name(), member.generation(), true), replica.nowNanos);
+        departedNanos.putLast(new Origin(member.name(), member.generation(), true), context.nowNanos);
     }
 
     private boolean isRecent(long nanos) {
-        return replica.nowNanos - nanos <= TAKEOVER_NANOS;
+        return context.nowNanos - nanos <= TAKEOVER_NANOS;
     }
 
     private boolean wasLiveRecently(Origin writer) {
-        Member member = replica.members.writer(writer);
+        Member member = context.members.writer(writer);
         Long departed = departedNanos.get(writer);
         return member != null && member.isLive() || departed != null && isRecent(departed);
     }
@@ -106,10 +106,10 @@ final class Expiry {
         purged.removeIf(sibling -> !sibling.isExpired() || !isResponsible.test(sibling.origin()));
         if (purged.isEmpty()) return;
         // A value that won leaves a delete in its place. Older writes lose against that, and it tells members with a
-        // slower clock that this was an expiry. The values that had lost go with it.
+        // slower clock that this was an expiry.
         boolean leavesDelete = (Namespaces.isLww(key) || !key.isShared()) && purged.contains(entry.latest());
-        Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
-        store.purge(origin, key, leavesDelete ? entry.siblings() : purged, leavesDelete ? entry.latest() : null);
-        replica.onLocalWrite(origin);
+        Origin origin = context.originFor(key);
+        store.purge(origin, key, purged, leavesDelete ? entry.latest() : null);
+        context.onLocalWrite(origin);
     }
 }

@@ -4,122 +4,150 @@ import dev.grapevine.core.Address;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.StateMessage.Pull;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The peers that pull this node's own writes, and how far behind they are. New writes wait while one of them is a whole
- * window behind. Nothing is lost if they stop waiting for a peer, since it reads from the store and not from a buffer.
+ * The peers that pull this node's own writes, each in a named state, as in etcd's {@code tracker}. New writes wait while one
+ * of them is a whole window behind. Nothing is lost if they stop waiting for a peer, since it reads from the store and not
+ * from a buffer.
+ *
+ * <p>The window counts from a follower's cumulative ack. So a writer that keeps overwriting what it has not sent yet stops
+ * once a window, and lets the follower close its gaps.
  */
 final class Followers {
     private static final int MAX_FOLLOWERS = 64;
     private static final int SILENT_INTERVALS = 5;
     static final long MAX_SLOW_NANOS = 10_000_000_000L;
 
+    private enum State {
+        /** It was offered a stream and has not pulled yet. Writes wait for it. */
+        PROBE,
+        /** It pulls. Writes wait for it. */
+        REPLICATE,
+        /** It is new, was silent or stayed slow. Writes do not wait for it until it is within half a window. */
+        CATCH_UP
+    }
+
     private record Key(Address peer, long origin) {}
 
     private static final class Follower {
-        long version;
+        final long origin;
+        State state = State.CATCH_UP;
+        long version; // where its window starts
         long heardNanos;
         long keptUpNanos; // when it was last within half a window
-        boolean hasOpenOffer;
 
-        Follower(long version, long nowNanos) {
-            this.version = version;
-            heardNanos = nowNanos;
-            keptUpNanos = nowNanos;
+        Follower(long origin) {
+            this.origin = origin;
+        }
+
+        boolean paces(long written) {
+            return origin == written && state != State.CATCH_UP;
         }
     }
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
+    private final Outbox outbox;
+    private final long windowBytes;
+    private final long silentNanos;
     private final Map<Key, Follower> followers = new LinkedHashMap<>();
-    private double meanWriteBytes = 64; // a moving average, which converts versions to bytes
+    private final Map<Long, WrittenBytes> written = new HashMap<>(); // by origin hash; never iterated
 
-    Followers(StateReplica replica) {
-        this.replica = replica;
+    Followers(ReplicaContext context, Outbox outbox) {
+        this.context = context;
+        this.outbox = outbox;
+        windowBytes = context.settings.writeWindowBytes();
+        silentNanos = SILENT_INTERVALS * context.settings.intervalNanos();
     }
 
     /** Records a write; {@code bytes} is about its size in a delta. */
-    void onWrite(int bytes) {
-        meanWriteBytes += (bytes - meanWriteBytes) / 64;
+    void onWrite(Origin origin, long version, int bytes) {
+        written(origin.hash()).add(version, bytes);
     }
 
-    private long windowVersions() {
-        return (long) (replica.settings.writeWindowBytes() / meanWriteBytes);
+    private WrittenBytes written(long origin) {
+        return written.computeIfAbsent(origin, absent -> new WrittenBytes(windowBytes));
     }
 
-    private long lag(long origin, long version) {
-        OriginLog log = replica.store.logs.get(origin);
-        return log == null ? 0 : log.maxVersion - version;
-    }
-
-    long silentNanos() {
-        return SILENT_INTERVALS * replica.settings.intervalNanos();
-    }
-
-    /** Returns the peers to offer a new stream to: the followers of the last one if it has just ended, or else new ones. */
-    List<Address> onStreamStart(OriginLog log, Supplier<List<Address>> newPeers) {
-        long origin = log.origin.hash();
-        followers.values().removeIf(follower -> replica.nowNanos - follower.heardNanos > 2 * silentNanos());
+    /**
+     * Returns the peers to offer a new stream to: the followers of the last one if it has just ended, or else new ones.
+     *
+     * @param version the last one before the stream
+     */
+    List<Address> onStreamStart(long origin, long version, Supplier<List<Address>> newPeers) {
+        followers.values().removeIf(follower -> context.nowNanos - follower.heardNanos > 2 * silentNanos);
         List<Address> peers = new ArrayList<>();
-        for (Key key : followers.keySet()) if (key.origin() == origin) peers.add(key.peer());
+        followers.forEach((key, follower) -> {
+            if (follower.paces(origin)) peers.add(key.peer);
+        });
         if (peers.isEmpty()) peers.addAll(newPeers.get());
         for (Address peer : peers) {
-            Key key = new Key(peer, origin);
-            Follower follower = followers.computeIfAbsent(
-                    key, absent -> new Follower(replica.spreader.spreadVersion(log), replica.nowNanos));
+            Follower follower = followers.computeIfAbsent(new Key(peer, origin), absent -> new Follower(origin));
+            if (follower.state == State.CATCH_UP) {
+                follower.version = version;
+                follower.keptUpNanos = context.nowNanos;
+            }
             // It had no reason to pull between streams. But one that has ignored the last offer is still silent.
-            if (!follower.hasOpenOffer) follower.heardNanos = replica.nowNanos;
-            follower.hasOpenOffer = true;
+            if (follower.state != State.PROBE) follower.heardNanos = context.nowNanos;
+            follower.state = State.PROBE;
         }
         return peers;
     }
 
     void onPull(Address peer, Pull pull) {
-        for (OriginVersion version : pull.versions())
-            if (replica.isLocalOrigin(version.origin())) onPull(new Key(peer, version.origin()), version.version());
-    }
-
-    // A peer that is catching up does not count until it is near: slower writes would not make its backlog any smaller.
-    private void onPull(Key key, long version) {
-        Follower follower = followers.get(key);
-        long halfWindow = windowVersions() / 2;
-        if (lag(key.origin(), version) <= halfWindow) {
-            if (follower != null || followers.size() < MAX_FOLLOWERS)
-                followers.put(key, new Follower(version, replica.nowNanos));
-        } else if (follower != null && version >= follower.version - halfWindow) {
-            follower.version = version;
-            follower.hasOpenOffer = false;
-            follower.heardNanos = replica.nowNanos;
-        } else {
-            followers.remove(key);
+        for (OriginVersion version : pull.versions()) {
+            Key key = new Key(peer, version.origin());
+            if (context.isLocalOrigin(key.origin) && (followers.size() < MAX_FOLLOWERS || followers.containsKey(key)))
+                onPull(followers.computeIfAbsent(key, absent -> new Follower(key.origin)), version);
         }
     }
 
-    /** Returns how many more writes fit the window. Stops waiting for followers that are silent or stay slow. */
-    long allowedWrites() {
-        long window = windowVersions();
-        while (!followers.isEmpty()) {
-            Map.Entry<Key, Follower> slowest = followers.entrySet().stream()
-                    .max(Comparator.comparingLong(item -> lag(item.getKey().origin(), item.getValue().version)))
-                    .orElseThrow();
-            long origin = slowest.getKey().origin();
-            Follower follower = slowest.getValue();
-            long allowed = window - lag(origin, follower.version);
-            if (allowed > 0) return allowed;
-            boolean isSilent = replica.nowNanos - follower.heardNanos >= silentNanos();
-            // If all are slow, then so is this node's link, and the last one sets the pace.
-            boolean staysSlow = replica.nowNanos - follower.keptUpNanos >= MAX_SLOW_NANOS
-                    && followers.keySet().stream()
-                                    .filter(key -> key.origin() == origin)
-                                    .count()
-                            > 1;
-            if (!isSilent && !staysSlow) return 0;
-            followers.remove(slowest.getKey());
+    private void onPull(Follower follower, OriginVersion read) {
+        long lag = written(follower.origin).after(read.version());
+        boolean isNear = lag <= windowBytes / 2;
+        follower.heardNanos = context.nowNanos;
+        if (isNear) follower.keptUpNanos = context.nowNanos;
+        // Slower writes would not make the backlog of a peer that is catching up any smaller.
+        boolean isCatchingUp =
+                follower.state == State.CATCH_UP || lag >= windowBytes && read.version() < follower.version;
+        if (isCatchingUp || read.outOfOrderHash() == 0) follower.version = read.version();
+        follower.state = isCatchingUp && !isNear ? State.CATCH_UP : State.REPLICATE;
+    }
+
+    /** Returns how many followers are pulling an origin, so that they acknowledge its writes without being asked. */
+    int pulling(Origin origin) {
+        int count = 0;
+        for (Follower follower : followers.values())
+            if (follower.paces(origin.hash())
+                    && context.nowNanos - follower.heardNanos < context.settings.intervalNanos()) count++;
+        return count;
+    }
+
+    /** Returns how many more bytes fit the window. Stops waiting for followers that are silent or stay slow. */
+    long allowedBytes() {
+        long allowed = windowBytes;
+        for (Follower follower : followers.values()) {
+            if (follower.state == State.CATCH_UP) continue;
+            if (outbox.pullsAwaitBudget && follower.state == State.REPLICATE)
+                follower.heardNanos = context.nowNanos; // it waits for this node
+            long room = Math.max(0, windowBytes - written(follower.origin).after(follower.version));
+            if (room == 0 && (context.nowNanos - follower.heardNanos >= silentNanos || staysSlow(follower)))
+                follower.state = State.CATCH_UP;
+            else allowed = Math.min(allowed, room);
         }
-        return Long.MAX_VALUE;
+        return allowed;
+    }
+
+    /** If all are slow, then so is this node's link, and the last one sets the pace. */
+    private boolean staysSlow(Follower follower) {
+        return context.nowNanos - follower.keptUpNanos >= MAX_SLOW_NANOS
+                && followers.values().stream()
+                                .filter(other -> other.paces(follower.origin))
+                                .count()
+                        > 1;
     }
 }

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,7 @@ final class FullReconciliation {
         final Address peer;
         // From the peer, ABSENT where it has none. Keys that were new here are left out: nothing is left to reconcile.
         final Map<StateKey, Entry> received = new LinkedHashMap<>();
-        final PullWindow window = new PullWindow(replica.settings.intervalNanos());
+        final PullWindow window = new PullWindow(context.settings.intervalNanos());
         final Set<StateKey> localOnly = new LinkedHashSet<>();
         final TreeSet<StateKey> changed =
                 new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
@@ -88,7 +89,9 @@ final class FullReconciliation {
 
     private record SessionKey(Address peer, int exchange) {}
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
+    private final Outbox outbox;
+    private final GossipRounds rounds;
     private final StateStore store;
     private final long timeoutNanos;
     private final IdMap ids;
@@ -99,13 +102,15 @@ final class FullReconciliation {
     private long notBeforeNanos = Long.MIN_VALUE;
     private int backoffShift;
 
-    FullReconciliation(StateReplica replica) {
-        this.replica = replica;
-        store = replica.store;
+    FullReconciliation(ReplicaContext context, Outbox outbox, GossipRounds rounds) {
+        this.context = context;
+        this.outbox = outbox;
+        this.rounds = rounds;
+        store = context.store;
         ids = store.ids;
-        StateSettings settings = replica.settings;
+        StateSettings settings = context.settings;
         timeoutNanos = 4 * settings.intervalNanos() + settings.transferNanos(CHUNK_BYTES);
-        reconciler = new Reconciler(ids, timeoutNanos, replica.random);
+        reconciler = new Reconciler(ids, timeoutNanos, context.random);
     }
 
     /** Updates the running sessions after an entry changed. */
@@ -125,17 +130,17 @@ final class FullReconciliation {
 
     /** Starts a session because updates may be missing, unless the budget is low: deltas have priority. */
     void startIfIdle(Address peer) {
-        if (replica.hasSpareGossipBytes()) start(peer);
+        if (outbox.hasSpareGossipBytes()) start(peer);
     }
 
     /** Starts a session with this peer, unless one is running or the backoff has not elapsed. */
     void start(Address peer) {
         if (initiatorSession != null
-                || replica.nowNanos < notBeforeNanos
-                || replica.gossipBudget.available(replica.nowNanos) <= 0) return;
+                || context.nowNanos < notBeforeNanos
+                || outbox.gossipBudget.available(context.nowNanos) <= 0) return;
         initiatorSession = new InitiatorSession(peer);
 
-        perform(reconciler.start(peer, replica.nowNanos));
+        perform(reconciler.start(peer, context.nowNanos));
     }
 
     boolean isRunning() {
@@ -149,8 +154,8 @@ final class FullReconciliation {
     private void endSession(boolean failed) {
         initiatorSession = null;
         backoffShift = failed ? Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT) : 0;
-        long periods = (1L << backoffShift) + replica.random.nextInt(1 << backoffShift);
-        notBeforeNanos = replica.nowNanos + periods * replica.settings.intervalNanos();
+        long periods = (1L << backoffShift) + context.random.nextInt(1 << backoffShift);
+        notBeforeNanos = context.nowNanos + periods * context.settings.intervalNanos();
     }
 
     /** Requests the entries once the differences are known. */
@@ -173,24 +178,24 @@ final class FullReconciliation {
     // Grows after failures: under packet loss TCP may need longer than the base timeout, and a late response is
     // useless.
     private long fetchDeadlineNanos() {
-        return replica.nowNanos + (timeoutNanos << Math.min(backoffShift + 1, MAX_TIMEOUT_SHIFT));
+        return context.nowNanos + (timeoutNanos << Math.min(backoffShift + 1, MAX_TIMEOUT_SHIFT));
     }
 
     private void request(InitiatorSession session, boolean allOthers, long[] requestedIds, List<StateKey> keys) {
         session.changed.clear();
-        session.pulledNanos = replica.nowNanos;
+        session.pulledNanos = context.nowNanos;
         session.deadlineNanos = fetchDeadlineNanos();
         // The peer may have archived origins that only differing entries reference. Ask for its progress on them.
         VersionVector combined = VersionVector.EMPTY;
         for (StateKey key : session.localOnly)
-            combined = combined.join(store.getMerged(key).context());
-        for (StateKey key : keys) combined = combined.join(store.getMerged(key).context());
+            combined = combined.join(store.entryOf(key).context());
+        for (StateKey key : keys) combined = combined.join(store.entryOf(key).context());
         VersionVector differing = combined;
         long[] referenced = store.logs.all().stream()
                 .filter(log -> log.origin.shared() && log.isActive() && (allOthers || differing.get(log.origin) > 0))
                 .mapToLong(log -> log.origin.hash())
                 .toArray();
-        replica.send(session.peer, new Fetch(session.exchange, allOthers, requestedIds, keys, referenced), true);
+        outbox.send(session.peer, new Fetch(session.exchange, allOthers, requestedIds, keys, referenced), true);
     }
 
     void onMessage(Address from, Entries entries) {
@@ -199,32 +204,32 @@ final class FullReconciliation {
         session.deadlineNanos = fetchDeadlineNanos();
         isMerging = true;
         for (KeyedEntry item : entries.items()) {
-            boolean isNew = store.getMerged(item.key()).equals(Entry.ABSENT) && !session.localOnly.contains(item.key());
+            boolean isNew = store.entryOf(item.key()).equals(Entry.ABSENT) && !session.localOnly.contains(item.key());
             boolean isMerged = isAccepted(item.key(), item.entry());
             if (isMerged) store.merge(item.key(), item.entry());
-            if (isNew && isMerged && store.getMerged(item.key()).equals(item.entry()))
+            if (isNew && isMerged && store.entryOf(item.key()).equals(item.entry()))
                 session.received.remove(item.key());
             else session.received.put(item.key(), item.entry());
         }
         isMerging = false;
         session.receivedCount += entries.items().size();
         if (entries.awaitsPull()) {
-            session.window.onReply(session.window.bytes(), replica.nowNanos - session.pulledNanos);
-            session.pulledNanos = replica.nowNanos;
-            replica.sendBulk(from, new PullEntries(session.exchange, session.window.bytes()), true);
+            session.window.onReply(session.window.bytes(), context.nowNanos - session.pulledNanos);
+            session.pulledNanos = context.nowNanos;
+            outbox.sendBulk(from, new PullEntries(session.exchange, session.window.bytes()), true);
         }
-        replica.onRemoteUpdate();
+        rounds.extend(false);
     }
 
     // Returns whether to merge an entry. This node's own node state and that of non-members are ignored.
     private boolean isAccepted(StateKey key, Entry entry) {
         return !entry.equals(Entry.ABSENT)
                 && !isOwnNodeState(key)
-                && (key.isShared() || replica.members.accepts(entry.context().origin(0)));
+                && (key.isShared() || context.members.accepts(entry.context().origin(0)));
     }
 
     private boolean isOwnNodeState(StateKey key) {
-        return key.owner().equals(replica.nodeStateOrigin.node());
+        return key.owner().equals(context.nodeStateOrigin.node());
     }
 
     void onMessage(Address from, Finished finished) {
@@ -248,8 +253,8 @@ final class FullReconciliation {
     private List<StateKey> arrivedMeanwhile(InitiatorSession session, VersionVector peerCompleted) {
         return session.changed.stream()
                 .filter(key -> !session.received.containsKey(key) && !session.localOnly.contains(key))
-                .filter(key -> store.getMerged(key).siblings().stream()
-                        .anyMatch(sibling -> sibling.isCoveredBy(peerCompleted)))
+                .filter(key ->
+                        store.entryOf(key).siblings().stream().anyMatch(sibling -> sibling.isCoveredBy(peerCompleted)))
                 .toList();
     }
 
@@ -264,13 +269,13 @@ final class FullReconciliation {
         boolean hadGap = mayHaveGap();
         // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
         store.finishReconciliation(
-                peerCompleted.filter(origin -> replica.members.accepts(origin)
-                        && !origin.equals(replica.nodeStateOrigin)
-                        && !origin.equals(replica.sharedOrigin)),
+                peerCompleted.filter(origin -> context.members.accepts(origin)
+                        && !origin.equals(context.nodeStateOrigin)
+                        && !origin.equals(context.sharedOrigin)),
                 finished.collected());
-        store.logs.adoptAges(finished.ages(), replica.nowNanos);
+        store.logs.adoptAges(finished.ages(), context.nowNanos);
         endSession(hadGap && mayHaveGap());
-        replica.onRemoteUpdate();
+        rounds.extend(false);
     }
 
     private boolean mayHaveGap() {
@@ -287,7 +292,7 @@ final class FullReconciliation {
         if (before != null && before.completed == null) return;
         responderSessions.remove(sessionKey);
         while (responderSessions.size() >= MAX_RESPONDER_SESSIONS) responderSessions.pollFirstEntry();
-        responderSessions.put(sessionKey, new ResponderSession(replica.nowNanos));
+        responderSessions.put(sessionKey, new ResponderSession(context.nowNanos));
     }
 
     void onMessage(Address from, Fetch fetch) {
@@ -302,7 +307,7 @@ final class FullReconciliation {
                         && other.getKey().exchange() != fetch.exchange()
                         && other.getValue().completed != null);
         for (long origin : fetch.referenced()) session.referenced.add(origin);
-        store.logs.archiveRetired(replica.nowNanos);
+        store.logs.archiveRetired(context.nowNanos);
         Set<Long> referenced = session.referenced;
         // A new node gets all archived origins, so that it can recognize stale copies of their writes.
         if (fetch.allOthers() && fetch.ids().length == 0) {
@@ -320,28 +325,28 @@ final class FullReconciliation {
         if (fetch.allOthers()) session.missingIds = ids.remoteOnly(fetch.ids());
         session.responsePending = true;
         session.creditBytes = PullWindow.MIN_BYTES;
-        session.heardNanos = replica.nowNanos;
+        session.heardNanos = context.nowNanos;
     }
 
     void onMessage(Address from, PullEntries pull) {
         ResponderSession session = responderSessions.get(new SessionKey(from, pull.exchange()));
         if (session == null) return;
-        session.creditBytes = Math.min(pull.maxBytes(), PullWindow.MAX_BYTES);
-        session.heardNanos = replica.nowNanos;
+        if (pull.maxBytes() > 0) session.creditBytes = Math.min(pull.maxBytes(), PullWindow.MAX_BYTES);
+        session.heardNanos = context.nowNanos;
     }
 
     /** Sends what the peers and the budget allow, in steps. Sessions take turns, so that none times out behind another. */
     void respond() {
         responderSessions
                 .values()
-                .removeIf(session -> replica.nowNanos - session.heardNanos > timeoutNanos << MAX_TIMEOUT_SHIFT + 1);
+                .removeIf(session -> context.nowNanos - session.heardNanos > timeoutNanos << MAX_TIMEOUT_SHIFT + 1);
         if (responderSessions.isEmpty()) return;
         int messages = 0;
         for (SessionKey key : List.copyOf(responderSessions.keySet())) {
             ResponderSession session = responderSessions.get(key);
             if (session == null || !respondOnce(key, session)) continue;
             responderSessions.putLast(key, session);
-            replica.scheduleServe(replica.nowNanos); // the peer applies this message while the next one is built
+            outbox.scheduleServe(context.nowNanos); // the peer applies this message while the next one is built
             if (++messages == MAX_MESSAGES_PER_INPUT) return;
         }
     }
@@ -351,17 +356,17 @@ final class FullReconciliation {
         VersionVector completed = session.completed;
         if (completed == null || !session.responsePending || session.hasEntries() && session.creditBytes <= 0)
             return false;
-        if (!replica.takeBulkTurn()) return false;
+        if (!outbox.takeBulkTurn()) return false;
         if (session.hasEntries()) {
             List<KeyedEntry> items = nextBatch(session);
             boolean awaitsPull = session.hasEntries() && session.creditBytes <= 0;
-            replica.sendBulk(key.peer(), new Entries(key.exchange(), items, awaitsPull), true);
+            outbox.sendBulk(key.peer(), new Entries(key.exchange(), items, awaitsPull), true);
             return true;
         }
         session.responsePending = false;
         VersionVector collected = store.logs.vector(session.referenced, log -> log.collected);
-        VersionVector ages = store.logs.ages(replica.nowNanos);
-        replica.send(
+        VersionVector ages = store.logs.ages(context.nowNanos);
+        outbox.send(
                 key.peer(),
                 new Finished(key.exchange(), session.sentCount, session.missingIds, completed, collected, ages),
                 true);
@@ -376,11 +381,11 @@ final class FullReconciliation {
                     ? store.keyOfId(session.ids[session.nextId++])
                     : session.queue.removeFirst();
             if (key == null) continue;
-            Entry entry = store.getMerged(key);
+            Entry entry = store.entryOf(key);
             items.add(new KeyedEntry(key, entry));
             bytes += 40 + key.name().length() + 20 * entry.context().size();
             for (Sibling sibling : entry.siblings())
-                bytes += 20 + Math.min(Value.INLINE_BYTES, sibling.value().size());
+                bytes += 20 + sibling.value().size();
         }
         session.creditBytes -= bytes;
         session.sentCount += items.size();
@@ -390,7 +395,7 @@ final class FullReconciliation {
     // ---- both roles ----
 
     void onMessage(Address from, ReconcileMessage message) {
-        perform(reconciler.onMessage(from, message, replica.nowNanos));
+        perform(reconciler.onMessage(from, message, context.nowNanos));
     }
 
     long nextDeadlineNanos() {
@@ -399,17 +404,23 @@ final class FullReconciliation {
                 initiatorSession == null ? Long.MAX_VALUE : initiatorSession.deadlineNanos);
     }
 
-    void tick() {
-        perform(reconciler.tick(replica.nowNanos));
+    /** @param isArriving whether a message from a peer has arrived in part */
+    void tick(Predicate<Address> isArriving) {
+        perform(reconciler.tick(context.nowNanos));
         InitiatorSession session = initiatorSession;
-        // If entries arrived, less will differ next time.
-        if (session != null && replica.nowNanos >= session.deadlineNanos) endSession(session.receivedCount == 0);
+        if (session == null || context.nowNanos < session.deadlineNanos) return;
+        if (isArriving.test(session.peer)) {
+            session.deadlineNanos = fetchDeadlineNanos();
+            outbox.sendBulk(session.peer, new PullEntries(session.exchange, 0), true);
+        } else {
+            endSession(session.receivedCount == 0); // if entries arrived, less will differ next time
+        }
     }
 
     private void perform(List<Effect> effects) {
         for (Effect effect : effects) {
             switch (effect) {
-                case Effect.Send(Address to, ReconcileMessage message) -> replica.send(to, new Comparison(message));
+                case Effect.Send(Address to, ReconcileMessage message) -> outbox.send(to, new Comparison(message));
                 case Effect.Started(Address peer, int exchange) -> onSessionStarted(peer, exchange);
                 case Effect.Ended ended -> {
                     if (initiatorSession != null) onDifferences(initiatorSession, ended);

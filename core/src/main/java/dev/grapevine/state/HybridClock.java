@@ -22,9 +22,9 @@ final class HybridClock {
         return wallMillis;
     }
 
-    /** Returns a timestamp greater than all earlier ones. */
-    long next() {
-        last = Math.max(wallMillis << 16, last + 1);
+    /** Returns a timestamp greater than all earlier ones, for a write that was made {@code ageMillis} ago. */
+    long next(long ageMillis) {
+        last = Math.max((wallMillis - ageMillis) << 16, last + 1);
         return last;
     }
 

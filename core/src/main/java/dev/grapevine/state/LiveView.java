@@ -4,6 +4,8 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /** The live members in name order. A set of members is a bitmap over this order. */
@@ -13,6 +15,7 @@ final class LiveView {
     private final List<Member> members;
     private final int selfIndex;
     private final long hash;
+    private List<String> names = List.of(); // until they are needed
 
     /** Creates the view from the live members, ascending by name, and a hash of their names and generations. */
     LiveView(List<Member> live, int selfIndex, long hash) {
@@ -34,38 +37,53 @@ final class LiveView {
         return selfIndex;
     }
 
-    /** Returns the address of the member {@code distance} positions after this node, wrapping around. */
-    Address after(int distance) {
-        return members.get((selfIndex + distance) % size()).address();
-    }
-
-    /** Returns whether this node and the {@code count} members after it are in the set. */
-    boolean containsSubtree(int count, BitSet bits) {
-        for (int i = 0; i <= count; i++) if (!bits.get((selfIndex + i) % size())) return false;
-        return true;
-    }
-
     List<String> names() {
-        return members.stream().map(Member::name).toList();
+        if (names.isEmpty()) names = members.stream().map(Member::name).toList();
+        return names;
     }
 
     boolean isFull(BitSet bits) {
         return bits.cardinality() == size();
     }
 
-    /** Translates a bitmap of an earlier view to this one. Members that restarted lose their bit. */
+    Address address(int index) {
+        return members.get(index).address();
+    }
+
+    /** Returns the address of the member after this node, wrapping around. */
+    Address successor() {
+        return address((selfIndex + 1) % size());
+    }
+
+    /** Returns the members of a set other than this node, from its successor on. */
+    int[] othersIn(BitSet bits) {
+        int[] others = new int[bits.cardinality() - (bits.get(selfIndex) ? 1 : 0)];
+        for (int i = 0, index = selfIndex; i < others.length; i++) {
+            index = bits.nextSetBit(index + 1);
+            if (index < 0) index = bits.nextSetBit(0);
+            others[i] = index;
+        }
+        return others;
+    }
+
+    /** Returns the index of a member's process; negative if it is not in the view. */
+    int indexOf(Member member) {
+        int index = Collections.binarySearch(members, member, Comparator.comparing(Member::name));
+        return index >= 0 && members.get(index).generation() == member.generation() ? index : -1;
+    }
+
+    /** Translates an index of an earlier view to this one; negative if that process is gone. */
+    int remap(LiveView earlier, int index) {
+        return indexOf(earlier.members.get(index));
+    }
+
+    /** Translates a bitmap of an earlier view to this one. */
     BitSet remap(LiveView earlier, BitSet bits) {
         BitSet remapped = new BitSet();
-        for (int i = 0, earlierIndex = 0; i < size(); i++) {
-            Member member = members.get(i);
-            while (earlierIndex < earlier.size()
-                    && earlier.members.get(earlierIndex).name().compareTo(member.name()) < 0) earlierIndex++;
-            if (earlierIndex == earlier.size()) break;
-            Member previous = earlier.members.get(earlierIndex);
-            if (previous.name().equals(member.name())
-                    && previous.generation() == member.generation()
-                    && bits.get(earlierIndex)) remapped.set(i);
-        }
+        bits.stream()
+                .map(index -> remap(earlier, index))
+                .filter(index -> index >= 0)
+                .forEach(remapped::set);
         return remapped;
     }
 }

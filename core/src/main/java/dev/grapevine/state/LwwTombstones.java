@@ -18,25 +18,25 @@ final class LwwTombstones {
     private static final long BATCH_PAUSE_NANOS = 10_000_000;
     private static final int BATCH_SIZE = 1_000;
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
     private final Map<StateKey, Long> deletedAtNanos = new LinkedHashMap<>(); // when each delete arrived, oldest first
     private final long graceNanos;
     private long allLiveSinceNanos;
     private boolean allLive = true;
     private int limit = MAX_TOMBSTONES;
 
-    LwwTombstones(StateReplica replica) {
-        this.replica = replica;
-        graceNanos = GRACE_NANOS + Math.floorMod(replica.nodeStateOrigin.hash(), GRACE_NANOS);
-        replica.store.forEach(this::onReplaced);
+    LwwTombstones(ReplicaContext context) {
+        this.context = context;
+        graceNanos = GRACE_NANOS + Math.floorMod(context.nodeStateOrigin.hash(), GRACE_NANOS);
+        context.store.forEach(this::onReplaced);
     }
 
     void onReplaced(StateKey key, Entry after) {
         if (!deletedAtNanos.isEmpty()) deletedAtNanos.remove(key);
         if (after.isTombstone() || !after.latest().value().isDelete()) return;
-        if (!key.isShared() && !key.owner().equals(replica.nodeStateOrigin.node())) return;
-        deletedAtNanos.put(key, replica.nowNanos);
-        if (deletedAtNanos.size() > limit || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES))
+        if (!key.isShared() && !key.owner().equals(context.nodeStateOrigin.node())) return;
+        deletedAtNanos.put(key, context.nowNanos);
+        if (deletedAtNanos.size() > limit || !context.timers.isSet(ReplicaContext.Timer.EXPIRE_LWW_TOMBSTONES))
             setTimer();
     }
 
@@ -45,9 +45,9 @@ final class LwwTombstones {
      * delete.
      */
     void onMembersChanged() {
-        if (!allLive) allLiveSinceNanos = replica.nowNanos;
-        allLive = replica.members.allLive();
-        limit = MAX_TOMBSTONES + (replica.members.isFirstLive(replica.nodeStateOrigin.node()) ? 0 : SPARE_TOMBSTONES);
+        if (!allLive) allLiveSinceNanos = context.nowNanos;
+        allLive = context.members.allLive();
+        limit = MAX_TOMBSTONES + (context.members.isFirstLive(context.nodeStateOrigin.node()) ? 0 : SPARE_TOMBSTONES);
         if (deletedAtNanos.size() > limit) setTimer();
     }
 
@@ -56,18 +56,18 @@ final class LwwTombstones {
      * hold unreplicated updates.
      */
     boolean isGraceOver(long sinceNanos) {
-        return allLive && Math.max(sinceNanos, allLiveSinceNanos) + graceNanos <= replica.nowNanos;
+        return allLive && Math.max(sinceNanos, allLiveSinceNanos) + graceNanos <= context.nowNanos;
     }
 
     private void setTimer() {
         long oldest = Math.max(deletedAtNanos.values().iterator().next(), allLiveSinceNanos);
-        long nextRoundNanos = replica.nowNanos + replica.settings.intervalNanos();
+        long nextRoundNanos = context.nowNanos + context.settings.intervalNanos();
         long dueNanos = Math.max(nextRoundNanos, oldest + graceNanos);
         int excess = deletedAtNanos.size() - limit;
-        if (excess > 0) dueNanos = excess > BATCH_SIZE ? replica.nowNanos + BATCH_PAUSE_NANOS : nextRoundNanos;
+        if (excess > 0) dueNanos = excess > BATCH_SIZE ? context.nowNanos + BATCH_PAUSE_NANOS : nextRoundNanos;
         // Never later than it is already, or a steady stream of deletes would postpone it for ever.
-        StateReplica.Timer timer = StateReplica.Timer.EXPIRE_LWW_TOMBSTONES;
-        replica.timers.set(timer, Math.min(dueNanos, replica.timers.deadlineNanos(timer)));
+        ReplicaContext.Timer timer = ReplicaContext.Timer.EXPIRE_LWW_TOMBSTONES;
+        context.timers.set(timer, Math.min(dueNanos, context.timers.deadlineNanos(timer)));
     }
 
     /** Converts the expired deletes to ordinary tombstones. */
@@ -79,9 +79,9 @@ final class LwwTombstones {
             expired.add(entry.getKey());
         }
         for (StateKey key : expired) {
-            Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
-            replica.store.remove(origin, key, null);
-            replica.onLocalWrite(origin);
+            Origin origin = context.originFor(key);
+            context.store.remove(origin, key, null);
+            context.onLocalWrite(origin);
         }
         if (!deletedAtNanos.isEmpty()) setTimer();
     }

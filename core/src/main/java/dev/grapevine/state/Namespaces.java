@@ -31,7 +31,8 @@ public final class Namespaces {
         return "c" + check(name);
     }
 
-    static boolean isCounter(String namespace) {
+    /** Returns whether a namespace is that of a counter. */
+    public static boolean isCounter(String namespace) {
         return namespace.startsWith("c");
     }
 

@@ -4,11 +4,8 @@ import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /**
  * A node's compacted log of one origin's updates. Each key has one slot, at its newest version from this origin. A peer
@@ -24,9 +21,6 @@ final class OriginLog {
 
     final Origin origin;
     private final VersionIndex slots = new VersionIndex();
-    // Allocated lazily, because most logs never need these two maps.
-    // Keys waiting for a large value, each with the value of "complete" when it began to wait.
-    private NavigableMap<StateKey, Long> heldKeys = Collections.emptyNavigableMap();
     private NavigableMap<Long, Long> bufferedRanges =
             Collections.emptyNavigableMap(); // ranges that arrived out of order
     private long outOfOrderHash; // XOR of the hashes of the slots above maxVersion
@@ -41,50 +35,6 @@ final class OriginLog {
 
     OriginLog(Origin origin) {
         this.origin = origin;
-    }
-
-    /** Returns the version up to which every update is visible or was overwritten. */
-    long visibleVersion() {
-        long visibleVersion = complete;
-        if (!heldKeys.isEmpty())
-            for (long version : heldKeys.values()) visibleVersion = Math.min(visibleVersion, version);
-        return visibleVersion;
-    }
-
-    /** Like {@link #visibleVersion()}, as if the keys that are {@code ignored} were not held. */
-    long visibleVersion(Predicate<StateKey> ignored) {
-        long visibleVersion = complete;
-        for (Map.Entry<StateKey, Long> held : heldKeys.entrySet())
-            if (held.getValue() < visibleVersion && !ignored.test(held.getKey())) visibleVersion = held.getValue();
-        return visibleVersion;
-    }
-
-    /** Like {@link #visibleVersion()}, for the updates of one key. */
-    long visibleVersionOf(StateKey key) {
-        return heldKeys.getOrDefault(key, complete);
-    }
-
-    /** Returns whether {@link #visibleVersion(Predicate)} has reached {@code version}. It is fast if not. */
-    boolean isVisible(long version, Predicate<StateKey> ignored) {
-        if (complete < version) return false;
-        for (Map.Entry<StateKey, Long> held : heldKeys.entrySet())
-            if (held.getValue() < version && !ignored.test(held.getKey())) return false;
-        return true;
-    }
-
-    Set<StateKey> heldKeys() {
-        return heldKeys.keySet();
-    }
-
-    /** Keeps a key's update invisible until the bytes of its large value arrive. */
-    void hold(StateKey key) {
-        if (heldKeys.isEmpty()) heldKeys = new TreeMap<>();
-        heldKeys.putIfAbsent(key, complete);
-    }
-
-    /** Releases a key and returns whether it was {@linkplain #hold held}. */
-    boolean release(StateKey key) {
-        return !heldKeys.isEmpty() && heldKeys.remove(key) != null;
     }
 
     /** Returns the slots above {@code from}, including those above {@code maxVersion}. */
@@ -121,7 +71,7 @@ final class OriginLog {
 
     /** Returns whether the log is retired: its process has ended, and all its values were overwritten. */
     boolean isRetired() {
-        return ended && origin.shared() && slots.isEmpty() && heldKeys.isEmpty() && complete == maxVersion;
+        return ended && origin.shared() && slots.isEmpty() && complete == maxVersion;
     }
 
     /** Returns whether the log has anything to offer to peers. */
@@ -179,6 +129,6 @@ final class OriginLog {
         List<Long> versions = new ArrayList<>();
         for (VersionIndex.Cursor slot = slots.after(0); slot.next(); ) versions.add(slot.version());
         return origin + " maxVersion " + maxVersion + " required " + requiredVersion + " complete " + complete
-                + " collected " + collected + " slots " + versions + " held " + heldKeys;
+                + " collected " + collected + " slots " + versions;
     }
 }

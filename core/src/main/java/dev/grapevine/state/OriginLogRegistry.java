@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,7 +43,6 @@ final class OriginLogRegistry {
         }
     };
     private final Map<Origin, Long> retiredSinceNanos = new HashMap<>(); // never iterated
-    private final Set<OriginLog> holding = new LinkedHashSet<>(); // logs that may have held keys
     private final LinkedHashMap<Long, ArchivedLog> archive = new LinkedHashMap<>(); // by hash, oldest first
     private Predicate<Origin> hasEnded = origin -> false;
     private Consumer<OriginLog> onChanged = log -> {};
@@ -136,18 +134,6 @@ final class OriginLogRegistry {
         return archived != null && archived.complete() >= version;
     }
 
-    /** Keeps a key's update in a log invisible until the bytes of its large value arrive. */
-    void hold(OriginLog log, StateKey key) {
-        log.hold(key);
-        holding.add(log);
-    }
-
-    /** Releases a key whose large value has arrived or is no longer needed. */
-    void release(StateKey key) {
-        for (OriginLog log : holding) if (log.release(key)) onLogChanged(log);
-        holding.removeIf(log -> log.heldKeys().isEmpty());
-    }
-
     /** Archives the logs that have been retired for a minute. */
     void archiveRetired(long nowNanos) {
         archiveRetired(nowNanos, ARCHIVE_DELAY_NANOS);
@@ -226,9 +212,13 @@ final class OriginLogRegistry {
         return hash;
     }
 
+    static int fold(long hash) {
+        return (int) (hash ^ hash >>> 32);
+    }
+
     /** Returns one hash per {@linkplain #bucket bucket}; {@code count} is a power of two up to {@link #MAX_BUCKETS}. */
     int[] bucketHashes(int count) {
-        if (count == 1) return new int[] {Scuttlebutt.fold(hash)};
+        if (count == 1) return new int[] {fold(hash)};
         int[] hashes = new int[count];
         for (int i = 0; i < bucketHashes.length; i++) hashes[i * count / MAX_BUCKETS] ^= bucketHashes[i];
         return hashes;
@@ -262,7 +252,7 @@ final class OriginLogRegistry {
         if (bucketHashes.length == 0) bucketHashes = new int[MAX_BUCKETS];
         activeCount += (digest == 0 ? 0 : 1) - (log.lastDigest == 0 ? 0 : 1);
         hash ^= log.lastDigest ^ digest;
-        bucketHashes[bucket(log, MAX_BUCKETS)] ^= Scuttlebutt.fold(log.lastDigest ^ digest);
+        bucketHashes[bucket(log, MAX_BUCKETS)] ^= fold(log.lastDigest ^ digest);
         log.lastDigest = digest;
     }
 
@@ -272,7 +262,7 @@ final class OriginLogRegistry {
         OriginLog log = current(origin);
         if (log == null) return null;
         logs.remove(tableHash(origin.hash()), logs.find(tableHash(origin.hash()), origin));
-        holding.remove(log);
+
         retiredSinceNanos.remove(origin);
         setDigest(log, 0);
         return log;

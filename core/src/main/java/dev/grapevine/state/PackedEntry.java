@@ -26,6 +26,7 @@ final class PackedEntry {
     private static final VarHandle CHARS = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.LITTLE_ENDIAN);
     private static final int WIDE = 0x8000;
     private static final int MAX_NUMBER_BYTES = 9;
+    private static final int MAX_VALUE_BYTES = 1024; // beyond it, packing copies much and saves little
 
     private final byte[] bytes;
     private int position;
@@ -43,7 +44,7 @@ final class PackedEntry {
         List<Sibling> siblings = entry.siblings();
         for (int i = 0; i < siblings.size(); i++)
             if (vector.indexOf(siblings.get(i).origin()) < 0 || siblings.get(i).isExpired()) return false;
-        return entry.isSmall();
+        return entry.valueBytes() <= MAX_VALUE_BYTES;
     }
 
     /** Packs an entry for which {@link #canPack} holds. */

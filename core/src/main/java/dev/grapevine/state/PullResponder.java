@@ -1,9 +1,12 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.state.DeltaPacker.Backlog;
+import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.StateMessage.Pull;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,16 +26,19 @@ final class PullResponder {
     /** A pull, or the rest of it. {@code pullId} is 0 for a gossip request, which gets one step at most. */
     private record Waiting(int pullId, int maxBytes, Map<Long, Long> versions, long untilNanos) {}
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
+    private final Outbox outbox;
+    private final DeltaPuller puller;
     private final Map<Address, Waiting> waiting = new LinkedHashMap<>();
-    private boolean awaitsBudget;
-    private boolean hadTurn;
 
-    PullResponder(StateReplica replica) {
-        this.replica = replica;
+    PullResponder(ReplicaContext context, Outbox outbox, DeltaPuller puller) {
+        this.context = context;
+        this.outbox = outbox;
+        this.puller = puller;
     }
 
     void onPull(Address from, Pull pull) {
+        if (pull.maxBytes() == 0) return;
         add(from, pull.id(), Math.min(pull.maxBytes(), PullWindow.MAX_BYTES), OriginVersion.byOrigin(pull.versions()));
     }
 
@@ -46,74 +52,92 @@ final class PullResponder {
 
     private void add(Address from, int pullId, int maxBytes, Map<Long, Long> versions) {
         if (waiting.size() >= MAX_WAITING && !waiting.containsKey(from)) return; // the peer asks another one
-        long untilNanos = replica.nowNanos + HOLD_INTERVALS * replica.settings.intervalNanos();
+        long untilNanos = context.nowNanos + HOLD_INTERVALS * context.settings.intervalNanos();
         waiting.put(from, new Waiting(pullId, maxBytes, versions, untilNanos));
-    }
-
-    /** Returns whether pulls wait for the bandwidth limit. */
-    boolean awaitsBudget() {
-        return awaitsBudget;
-    }
-
-    /** Returns whether other bulk traffic may go first. It may once after each step, and whenever no pull waits. */
-    boolean yieldTurn() {
-        boolean yields = !awaitsBudget || hadTurn;
-        hadTurn = false;
-        return yields;
     }
 
     /** Answers the pulls that can be answered now. */
     void serve() {
-        awaitsBudget = false;
+        outbox.pullsAwaitBudget = false;
         if (waiting.isEmpty()) return;
         int steps = 0;
         // Smaller steps would spend much of the budget on headers.
-        long minBytes = (long) Math.min(replica.budget.capacity() / 2, STEP_BYTES);
+        long minBytes = (long) Math.min(outbox.budget.capacity() / 2, STEP_BYTES);
         for (Address peer : List.copyOf(waiting.keySet())) {
             Waiting request = Objects.requireNonNull(waiting.get(peer));
-            if (replica.nowNanos < request.untilNanos() && awaitsStream(request)) {
-                replica.scheduleServe(request.untilNanos());
+            if (context.nowNanos < request.untilNanos() && awaitsStream(request)) {
+                outbox.scheduleServe(request.untilNanos());
                 continue;
             }
-            if (request.pullId() == 0 && replica.nowNanos > request.untilNanos() && waiting.size() > 1) {
+            if (request.pullId() == 0 && context.nowNanos > request.untilNanos() && waiting.size() > 1) {
                 waiting.remove(peer); // the peer has asked another one by now
                 continue;
             }
-            long available = replica.budget.available(replica.nowNanos);
-            awaitsBudget = available < minBytes;
-            if (awaitsBudget || steps++ == MAX_STEPS_PER_INPUT) {
-                replica.scheduleServe(replica.budget.availableAtNanos(minBytes));
+            long available = outbox.budget.available(context.nowNanos);
+            outbox.pullsAwaitBudget = available < minBytes;
+            if (outbox.pullsAwaitBudget || steps++ == MAX_STEPS_PER_INPUT) {
+                if (outbox.pullsAwaitBudget) keepAlive();
+                outbox.scheduleServe(outbox.budget.availableAtNanos(minBytes));
                 return;
             }
             waiting.remove(peer);
             sendStep(peer, request, (int) Math.min(available, STEP_BYTES));
-            hadTurn = true;
+            outbox.pullsHadTurn = true;
         }
+    }
+
+    /** One large entry may use up the budget for long. Peers that timed out meanwhile would get their reply twice. */
+    private void keepAlive() {
+        long untilNanos = context.nowNanos + HOLD_INTERVALS * context.settings.intervalNanos();
+        outbox.scheduleServe(untilNanos);
+        waiting.replaceAll((peer, request) -> {
+            if (request.pullId() == 0 || context.nowNanos < request.untilNanos()) return request;
+            outbox.sendBulk(peer, new Delta(List.of(), true), true);
+            return new Waiting(request.pullId(), request.maxBytes(), request.versions(), untilNanos);
+        });
     }
 
     private boolean awaitsStream(Waiting request) {
         boolean hasStream = false;
         for (Map.Entry<Long, Long> version : request.versions().entrySet()) {
-            OriginLog log = replica.store.logs.get(version.getKey());
+            OriginLog log = context.store.logs.get(version.getKey());
             if (log != null && log.maxVersion > version.getValue()) return false;
-            hasStream |= replica.hasStream(version.getKey());
+            hasStream |= puller.hasStream(version.getKey());
         }
         return hasStream;
     }
 
     private void sendStep(Address to, Waiting request, int maxBytes) {
-        DeltaPacker packer = new DeltaPacker(replica.store, 2 * STEP_BYTES, false);
-        boolean fits =
-                packer.pack(replica.deltas.backlog(to, request.versions()), Math.min(maxBytes, request.maxBytes()));
+        DeltaPacker packer = new DeltaPacker(context.store, 2 * STEP_BYTES, false);
+        boolean fits = packer.pack(backlog(to, request.versions()), Math.min(maxBytes, request.maxBytes()));
         Map<Long, Long> versions = new LinkedHashMap<>(request.versions());
         packer.reachedVersions().forEach((origin, version) -> versions.merge(origin, version, Math::max));
+        int restBytes = request.maxBytes() - (int) packer.packedBytes();
         boolean isLast = fits
                 || request.maxBytes() <= maxBytes
+                || restBytes <= 0
                 || request.pullId() == 0
                 || versions.equals(request.versions()); // only updates that arrived out of order are left
-        for (Encoded delta : packer.finish(isLast ? request.pullId() : 0)) replica.sendBulk(to, delta, true);
+        for (Encoded delta : packer.finish(isLast ? request.pullId() : 0)) outbox.sendBulk(to, delta, true);
         if (isLast) return;
-        waiting.put(to, new Waiting(request.pullId(), request.maxBytes() - maxBytes, versions, replica.nowNanos));
-        replica.scheduleServe(replica.nowNanos);
+        waiting.put(to, new Waiting(request.pullId(), restBytes, versions, context.nowNanos));
+        outbox.scheduleServe(context.nowNanos);
+    }
+
+    /** Returns what a peer with these versions lacks. If it has missed collected tombstones, tells it so instead. */
+    List<Backlog> backlog(Address peer, Map<Long, Long> versions) {
+        List<Backlog> backlog = new ArrayList<>(versions.size());
+        for (Map.Entry<Long, Long> version : versions.entrySet()) {
+            OriginLog log = context.store.logs.get(version.getKey());
+            long peerVersion = version.getValue();
+            if (log == null || log.maxVersion <= peerVersion && !log.hasOutOfOrderUpdates()) continue;
+            if (peerVersion < log.collected) {
+                Segment notice = Segment.collectedNotice(log.origin, peerVersion, log.collected);
+                outbox.send(peer, new Delta(List.of(notice), false));
+                return List.of();
+            }
+            backlog.add(new Backlog(log, Math.min(peerVersion, log.maxVersion)));
+        }
+        return backlog;
     }
 }

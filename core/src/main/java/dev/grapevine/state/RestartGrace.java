@@ -12,17 +12,17 @@ import java.util.TreeMap;
 final class RestartGrace {
     private static final int GRACE_INTERVALS = 50; // gossip intervals without any node state from the new process
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
     private final TreeMap<Origin, Long> ended = new TreeMap<>(); // origins of ended processes, and when they ended
 
-    RestartGrace(StateReplica replica) {
-        this.replica = replica;
+    RestartGrace(ReplicaContext context) {
+        this.context = context;
     }
 
     /** Starts the grace period for the node state of a process that has ended. */
     void start(Origin origin) {
-        replica.store.detach(origin);
-        ended.put(origin, replica.nowNanos);
+        context.store.detach(origin);
+        ended.put(origin, context.nowNanos);
     }
 
     /** Removes old node state whose grace period is over. */
@@ -32,26 +32,26 @@ final class RestartGrace {
             Map.Entry<Origin, Long> entry = iterator.next();
             Origin origin = entry.getKey();
             long untilNanos = untilNanos(origin, entry.getValue());
-            if (untilNanos > replica.nowNanos) {
+            if (untilNanos > context.nowNanos) {
                 next = Math.min(next, untilNanos);
                 continue;
             }
             iterator.remove();
-            int hidden = replica.store.visible.expire(origin.node());
-            replica.publish(new StateEvent.NodeStateExpired(origin.node(), origin.runId(), hidden));
+            int hidden = context.store.visible.expire(origin.node());
+            context.publish(new StateEvent.NodeStateExpired(origin.node(), origin.runId(), hidden));
         }
-        if (next != Long.MAX_VALUE) replica.timers.set(StateReplica.Timer.EXPIRE, next);
+        if (next != Long.MAX_VALUE) context.timers.set(ReplicaContext.Timer.EXPIRE, next);
     }
 
     private long untilNanos(Origin origin, long endedNanos) {
-        Member member = replica.members.get(origin.node());
+        Member member = context.members.get(origin.node());
         if (member == null
                 || member.generation() <= origin.runId()
-                || origin.node().equals(replica.nodeStateOrigin.node())) return replica.nowNanos;
-        OriginLog log = replica.store.logs.get(new Origin(member.name(), member.generation(), false));
+                || origin.node().equals(context.nodeStateOrigin.node())) return context.nowNanos;
+        OriginLog log = context.store.logs.get(new Origin(member.name(), member.generation(), false));
         if (log != null && log.complete > 0)
-            return replica.nowNanos; // restored state counts as complete only once all of it is here
+            return context.nowNanos; // restored state counts as complete only once all of it is here
         long lastNanos = log == null ? endedNanos : Math.max(endedNanos, log.changedNanos);
-        return lastNanos + GRACE_INTERVALS * replica.settings.intervalNanos();
+        return lastNanos + GRACE_INTERVALS * context.settings.intervalNanos();
     }
 }

@@ -1,6 +1,8 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Command;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.wire.Wire;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 public sealed interface StateCommand extends Command {
     /** A change of one key. Completes with a {@link LocalWrite} once it is applied, which backpressure may delay. */
     sealed interface Update extends StateCommand {
-        /** Throws {@link IllegalArgumentException} if no replica would accept this update. */
+        /** The least {@link #queuedBytes}. */
+        long MIN_QUEUED_BYTES = 400;
+
+        /** Throws {@link IllegalArgumentException}, or {@link CommandRejectedException} for its size, if no replica would accept this update. */
         void check();
 
         /** Returns whether it changes a shared entry and not node state. */
@@ -17,7 +22,7 @@ public sealed interface StateCommand extends Command {
 
         /** Returns about how much memory it takes while it waits, with its key and the caller's future. */
         default long queuedBytes() {
-            return 400L + (this instanceof Write write && write.value() != null ? write.value().length : 0);
+            return MIN_QUEUED_BYTES + (this instanceof Write write && write.value() != null ? write.value().length : 0);
         }
     }
 
@@ -25,10 +30,19 @@ public sealed interface StateCommand extends Command {
     record Batch(List<Update> updates) implements StateCommand {}
 
     /**
+     * Applies updates that were acknowledged within {@link StateReplica#writeCredit}, so at once and regardless of limits.
+     * Completes with {@link WriteOutcome.All}.
+     *
+     * @param acceptedNanos when each was acknowledged, on the machine's clock; its timestamp and its time to live count from then
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record AcceptedBatch(List<Update> updates, long[] acceptedNanos) implements StateCommand {}
+
+    /**
      * Writes or deletes a value.
      *
      * @param key in this node's node state, or a shared entry
-     * @param value at most 16 MiB; null to delete
+     * @param value at most {@link Value#MAX_BYTES}; null to delete
      * @param context the causal context that the author read, as {@link VersionVector#bytes}; null to replace
      *     everything that this node has
      * @param timestamped whether the value gets a hybrid logical timestamp
@@ -75,7 +89,10 @@ public sealed interface StateCommand extends Command {
         public void check() {
             if (!Wire.isValidUnicode(key.name()) || !Wire.isValidUnicode(key.namespace()))
                 throw new IllegalArgumentException("key or collection name has an unpaired surrogate: " + key.name());
-            if (value != null) Value.checkSize(value);
+            if (value != null && value.length > Value.MAX_BYTES)
+                throw new CommandRejectedException(
+                        RejectionReason.TOO_LARGE,
+                        "value is " + value.length + " bytes, the limit is " + Value.MAX_BYTES + " (4 MiB)");
         }
     }
 
@@ -99,7 +116,7 @@ public sealed interface StateCommand extends Command {
      * dev.grapevine.protocol.TimedOut}.
      *
      * @param runId of the write's origin
-     * @param version of the write
+     * @param version of the write; 0 for all writes so far of the key's kind
      * @param members how many, including this node; 0 for a majority of all members, including failed ones; -1 for all
      *     live members, unless they may be a minority partition. With 0 a node that has seeds first waits until it has
      *     joined, and with -1 until then or until it assumes a cold start

@@ -7,8 +7,7 @@ import java.util.List;
 /** A change of replicated state as this node sees it. */
 public sealed interface StateEvent extends Event {
     /**
-     * A key's values changed. Each change is published once. Changes to one node's state arrive in version order,
-     * except that a value above 1 KiB is published when its bytes have arrived.
+     * A key's values changed. Each change is published once. Changes to one node's state arrive in version order.
      *
      * @param before {@link Entry#hasValue} shows whether there was a value
      * @param after {@link Entry#hasValue} shows whether there is a value
@@ -27,11 +26,8 @@ public sealed interface StateEvent extends Event {
      */
     record Persist(List<StorageRecord> items) implements StateEvent {}
 
-    /**
-     * No reachable member has the bytes of a large value. The key shows its other values or the previous ones, until it
-     * is written again or the bytes arrive after all.
-     */
-    record ValueLost(StateKey key, int sizeBytes) implements StateEvent {}
+    /** The concurrent values of a key in a multi-value map exceeded the limit, and this node dropped the largest. */
+    record SiblingsDropped(StateKey key, int count, int limitBytes) implements StateEvent {}
 
     /** How many members have this node's writes; see {@link Convergence}. */
     record ConvergenceChanged(Convergence convergence) implements StateEvent {}

@@ -1,12 +1,11 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.Snapshot.Saved;
-import dev.grapevine.transfer.ContentId;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -17,14 +16,14 @@ import java.util.TreeMap;
  * iterations. So the long loops here and in {@link Snapshot#fill} all use {@link List#forEach}.
  */
 final class StateLoader {
-    private final List<Saved> entries = new ArrayList<>();
+    private final List<KeyedEntry> entries = new ArrayList<>();
     private final Map<StateKey, Sibling> nodeState = new LinkedHashMap<>();
-    private final Map<ContentId, byte[]> contents = new LinkedHashMap<>();
+    final LegacyValues legacy = new LegacyValues();
+    private final List<StorageRecord> undecoded = new ArrayList<>();
     private final Map<Origin, long[]> progress = new LinkedHashMap<>();
     private final String self;
-    private Saved previous = new Saved(StateKey.PROTOTYPE, Entry.ABSENT, Entry.ABSENT);
+    private KeyedEntry previous = new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT);
     private boolean intact = true;
-    private boolean allValuesLoaded = true; // false if an entry lacks the bytes of a large value
 
     StateLoader(String self) {
         this.self = self;
@@ -41,7 +40,8 @@ final class StateLoader {
         try {
             if (value != null) add(record.key(), value);
         } catch (MalformedPacketException | IllegalArgumentException e) {
-            intact = false;
+            if (record.key()[0] == StorageCodec.ENTRY) undecoded.add(record);
+            else intact = false;
         }
     }
 
@@ -49,14 +49,14 @@ final class StateLoader {
         switch (key.length == 0 ? 0 : key[0]) {
             case StorageCodec.ENTRY -> {
                 previous = StorageCodec.entry(key, value, previous);
-                allValuesLoaded &= previous.merged().isComplete();
+
                 entries.add(previous);
             }
             case StorageCodec.NODE_STATE, StorageCodec.EXPIRING_NODE_STATE ->
                 nodeState.put(
                         StateKey.nodeState(self, StorageCodec.nodeStateName(key)),
                         StorageCodec.nodeState(key[0], value));
-            case StorageCodec.CONTENT -> contents.put(StorageCodec.content(key), value);
+            case StorageCodec.CONTENT -> legacy.addContent(key, value);
             case StorageCodec.PROGRESS -> progress.put(StorageCodec.origin(key), StorageCodec.progress(value));
             default -> intact = false;
         }
@@ -70,21 +70,18 @@ final class StateLoader {
         return intact;
     }
 
-    Set<ContentId> contents() {
-        return contents.keySet();
-    }
-
     Set<Origin> origins() {
         return progress.keySet();
     }
 
     /** Returns the shared entries. */
     Snapshot snapshot() {
-        if (!allValuesLoaded)
-            entries.replaceAll(saved -> {
-                Entry merged = saved.merged().withLoadedValues(id -> Value.stored(id, contents.get(id)));
-                return new Saved(saved.key(), merged, merged.isComplete() ? merged : saved.visible());
-            });
+        for (StorageRecord record : undecoded) {
+            KeyedEntry converted = legacy.convert(record.key(), Objects.requireNonNull(record.value()));
+            if (converted == null) intact = false;
+            else entries.add(converted);
+        }
+        undecoded.clear();
         return new Snapshot(entries, vector(0), vector(1));
     }
 

@@ -1,8 +1,6 @@
 package dev.grapevine.state;
 
 import dev.grapevine.state.reconcile.ReconcileMessage;
-import dev.grapevine.transfer.ContentId;
-import dev.grapevine.transfer.TransferMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
@@ -10,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The messages of replicated state ({@code docs/explanation/protocols/state.md}). */
 public sealed interface StateMessage extends Encodable {
@@ -37,6 +36,21 @@ public sealed interface StateMessage extends Encodable {
      */
     record OriginVersion(long origin, long version, int outOfOrderHash) {
         private static final OriginVersion PROTOTYPE = new OriginVersion(0, 0, 0);
+
+        static OriginVersion of(OriginLog log) {
+            return new OriginVersion(log.origin.hash(), log.maxVersion, log.outOfOrderHash());
+        }
+
+        /** Returns whether a peer at this version may have updates that the log lacks. */
+        boolean hasNewsFor(@Nullable OriginLog log) {
+            return version > (log == null ? 0 : log.maxVersion) || outOfOrderHash != 0 && !isSameAs(log);
+        }
+
+        boolean isSameAs(@Nullable OriginLog log) {
+            return log == null
+                    ? version == 0 && outOfOrderHash == 0
+                    : version == log.maxVersion && outOfOrderHash == log.outOfOrderHash();
+        }
 
         /** Returns the versions by origin hash, in the same order. */
         static Map<Long, Long> byOrigin(List<OriginVersion> versions) {
@@ -83,8 +97,11 @@ public sealed interface StateMessage extends Encodable {
      * Requests about {@code maxBytes} of the updates above these versions. The reply is one or more reliable deltas.
      *
      * @param id {@code 1..MAX_ID}
+     * @param maxBytes 0 for a keepalive while the last reply is still arriving
+     * @param sender the hash of the sender's shared origin
+     * @param versions also cumulative acks, except those with an {@code outOfOrderHash}, below which there may be a gap
      */
-    record Pull(int id, int maxBytes, List<OriginVersion> versions) implements StateMessage {
+    record Pull(int id, int maxBytes, long sender, List<OriginVersion> versions) implements StateMessage {
         static final int MAX_ID = 16_383;
     }
 
@@ -103,19 +120,22 @@ public sealed interface StateMessage extends Encodable {
     }
 
     /**
-     * Collects acks for a set of versions, with one bit per live member in name order; see {@link StabilityTracker}.
+     * Asks some members to acknowledge a set of versions, or says which have; see {@link Watches}.
      *
      * @param id random id of the watch
      * @param view hash of the live members
-     * @param target the versions that a member must have before it acks
+     * @param target the versions that a member must have before it acks; empty in a reply
      * @param agreement if not 0, a hash of counter totals that a member must share; see {@link CounterCompactor}
-     * @param bits bit {@code i % 8} of byte {@code i / 8} is set if member {@code i} has acked
-     * @param reply whether this is a reply
-     * @param subtree the number of members after the receiver to which it forwards the watch
+     * @param bits bit {@code i % 8} of byte {@code i / 8} stands for live member {@code i} in name order. In a request these
+     *     are the receiver and those whom it must ask; in a reply, those that have acked
+     * @param isRetry whether the request should take another path than the first one
      */
     record Watch(
-            long id, long view, List<OriginVersion> target, long agreement, byte[] bits, boolean reply, int subtree)
+            long id, long view, List<OriginVersion> target, long agreement, byte[] bits, boolean reply, boolean isRetry)
             implements StateMessage {}
+
+    /** All members of the view with this hash have these versions, so their tombstones may be collected. */
+    record Stable(long view, List<OriginVersion> versions) implements StateMessage {}
 
     /** Set reconciliation of entry ids; see {@link FullReconciliation}. */
     record Comparison(ReconcileMessage message) implements StateMessage {}
@@ -139,7 +159,7 @@ public sealed interface StateMessage extends Encodable {
      */
     record Entries(int exchange, List<KeyedEntry> items, boolean awaitsPull) implements StateMessage {}
 
-    /** Asks for about {@code maxBytes} of further {@link Entries}. */
+    /** Asks for about {@code maxBytes} of further {@link Entries}; 0 is a keepalive. */
     record PullEntries(int exchange, int maxBytes) implements StateMessage {}
 
     /**
@@ -160,41 +180,6 @@ public sealed interface StateMessage extends Encodable {
             VersionVector ages)
             implements StateMessage {}
 
-    /** Transfers the bytes of a large value. */
-    record Transfer(TransferMessage message) implements StateMessage {}
-
-    /** Asks whether the receiver has the bytes of a large value. */
-    record Locate(ContentId id) implements StateMessage {}
-
-    /**
-     * The reply to {@link Locate}.
-     *
-     * @param previous if the sender lacks the bytes: what it shows instead for the keys with that value
-     */
-    record Located(ContentId id, boolean isPresent, List<KeyedEntry> previous) implements StateMessage {}
-
-    /**
-     * Asks the receiver to fetch the sender's writes up to these versions, with their large values, and to say when it has.
-     *
-     * @param previous the versions of the checkpoint before this one
-     */
-    record Checkpoint(int id, List<OriginVersion> previous, List<OriginVersion> versions) implements StateMessage {
-        static final int MAX_ID = 16_383;
-    }
-
-    /** A reply to a {@link Checkpoint}. */
-    record CheckpointAck(int id, Progress progress) implements StateMessage {
-        /** What the sender has, in wire order. */
-        enum Progress {
-            /** Not even the previous checkpoint. */
-            BEHIND,
-            /** The previous checkpoint. */
-            FETCHING,
-            /** This checkpoint. */
-            DONE
-        }
-    }
-
     /** Maximum number of hashes in a {@link Summary}. */
     int MAX_HASHES = 1 << 12;
 
@@ -209,18 +194,14 @@ public sealed interface StateMessage extends Encodable {
                 new Digests(0, List.of(), List.of()),
                 new Request(List.of()),
                 new Delta(List.of(), false),
-                new Watch(0, 0, List.of(), 0, new byte[0], false, 0),
+                new Watch(0, 0, List.of(), 0, new byte[0], false, false),
                 new Comparison(new ReconcileMessage.Want(0, 0, 0)),
                 new Fetch(0, false, new long[0], List.of(), new long[0]),
                 new Entries(0, List.of(), false),
                 new Finished(0, 0, new long[0], VersionVector.EMPTY, VersionVector.EMPTY, VersionVector.EMPTY),
-                new Transfer(new TransferMessage.Absent(ContentId.NONE)),
-                new Locate(ContentId.NONE),
-                new Located(ContentId.NONE, false, List.of()),
-                new Pull(1, 0, List.of()),
+                new Pull(1, 0, 0, List.of()),
                 new PullEntries(0, 0),
-                new Checkpoint(1, List.of(), List.of()),
-                new CheckpointAck(1, CheckpointAck.Progress.DONE));
+                new Stable(0, List.of()));
     }
 
     @Override
@@ -233,8 +214,12 @@ public sealed interface StateMessage extends Encodable {
             }
             case Offer(List<OriginVersion> versions, boolean isStream) ->
                 new Offer(versions(versions, f), f.flag(isStream));
-            case Pull(int id, int maxBytes, List<OriginVersion> versions) ->
-                new Pull(f.varint(id, 1, Pull.MAX_ID), f.varint(maxBytes, 0, Integer.MAX_VALUE), versions(versions, f));
+            case Pull(int id, int maxBytes, long sender, List<OriginVersion> versions) ->
+                new Pull(
+                        f.varint(id, 1, Pull.MAX_ID),
+                        f.varint(maxBytes, 0, Integer.MAX_VALUE),
+                        f.i64(sender),
+                        versions(versions, f));
             case Digests(int buckets, List<Integer> listed, List<OriginVersion> versions) -> {
                 int count = f.varint(buckets, 0, MAX_HASHES);
                 f.check(Integer.bitCount(count) <= 1);
@@ -258,7 +243,7 @@ public sealed interface StateMessage extends Encodable {
                     long agreement,
                     byte[] bits,
                     boolean reply,
-                    int subtree) ->
+                    boolean isRetry) ->
                 new Watch(
                         f.i64(id),
                         f.i64(view),
@@ -266,7 +251,7 @@ public sealed interface StateMessage extends Encodable {
                         f.flag(agreement != 0) ? f.i64(agreement) : 0,
                         f.bytes(bits, MAX_VIEW / 8),
                         f.flag(reply),
-                        f.varint(subtree, 0, MAX_VIEW));
+                        f.flag(isRetry));
             case Comparison(ReconcileMessage inner) -> new Comparison(inner.visitFields(f));
             case Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced) ->
                 new Fetch(
@@ -293,22 +278,7 @@ public sealed interface StateMessage extends Encodable {
                         completed.visitFields(f),
                         collected.visitFields(f),
                         ages.visitFields(f));
-            case Transfer(TransferMessage inner) -> new Transfer(inner.visitFields(f));
-            case Locate(ContentId id) -> new Locate(id.visitFields(f));
-            case Located(ContentId id, boolean isPresent, List<KeyedEntry> previous) ->
-                new Located(id.visitFields(f), f.flag(isPresent), entries(previous, f));
-            case Checkpoint(int id, List<OriginVersion> previous, List<OriginVersion> versions) -> {
-                Checkpoint visited = new Checkpoint(
-                        f.varint(id, 1, Checkpoint.MAX_ID), versions(previous, f), versions(versions, f));
-                f.check(visited.previous().size() <= 2 && visited.versions().size() <= 2); // a node has two origins
-                yield visited;
-            }
-            case CheckpointAck(int id, CheckpointAck.Progress progress) -> {
-                List<CheckpointAck.Progress> all = List.of(CheckpointAck.Progress.values());
-                yield new CheckpointAck(
-                        f.varint(id, 1, Checkpoint.MAX_ID),
-                        all.get(f.varint(all.indexOf(progress), 0, all.size() - 1)));
-            }
+            case Stable(long view, List<OriginVersion> versions) -> new Stable(f.i64(view), versions(versions, f));
             case Encoded encoded -> throw new IllegalArgumentException("message is already encoded");
         };
     }

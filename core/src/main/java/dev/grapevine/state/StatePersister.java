@@ -1,7 +1,5 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.Snapshot.Saved;
-import dev.grapevine.transfer.ContentId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,14 +7,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the state changes to persist: all shared entries and this node's own node state. The cost of a change does
- * not depend on the size of the state, because each origin's progress and each large value is a separate record.
+ * not depend on the size of the state, because each origin's progress is a separate record.
  */
 final class StatePersister {
     /** An origin's progress as the disk has it. */
@@ -33,9 +30,8 @@ final class StatePersister {
     private final String self;
     private final TreeSet<StateKey> changed = new TreeSet<>();
     private final Set<StateKey> hadDeadline = new HashSet<>(); // changed node state; never iterated
-    private final Set<ContentId> storedContents = new HashSet<>(); // never iterated
-    private final Set<ContentId> changedContents = new LinkedHashSet<>();
     private final Set<OriginLog> dirtyLogs = new LinkedHashSet<>(); // possibly not persisted yet
+    private final List<StorageRecord> obsolete = new ArrayList<>();
     private final List<Origin> removedOrigins = new ArrayList<>();
 
     StatePersister(StateStore store, String self) {
@@ -49,27 +45,16 @@ final class StatePersister {
         if (after.hasSiblingsOf(before)
                 && !after.isTombstone()
                 && after.context().size() < before.context().size()) return;
-        if (key.isShared()) {
-            markContentsChanged(after);
-            markContentsChanged(before);
-        }
+
         if (!isPersistent(key)) return;
         changed.add(key);
         if (!key.isShared() && before.hasDeadline()) hadDeadline.add(key);
     }
 
-    private void markContentsChanged(Entry entry) {
-        for (Sibling sibling : entry.siblings()) {
-            ContentId id = sibling.value().id();
-            if (id != null) changedContents.add(id);
-        }
-    }
-
     /** Records what was loaded from disk, so that it is not written again. */
     void onRestored(StateLoader loader) {
-        storedContents.addAll(loader.contents());
-        changedContents.addAll(loader.contents()); // remove those that no entry uses
-        changedContents.addAll(store.largeValues.ids());
+        obsolete.addAll(loader.legacy.deletions());
+        changed.addAll(loader.legacy.convertedKeys());
         for (Origin origin : loader.origins()) {
             OriginLog log = store.logs.of(origin);
             if (loader.isIntact()) stored.put(origin, Stored.of(log));
@@ -83,17 +68,10 @@ final class StatePersister {
     /** Returns the changes since the last call; null if there are none. */
     StateEvent.@Nullable Persist pollChanges() {
         List<StorageRecord> records = new ArrayList<>();
-        for (ContentId id : changedContents) {
-            Value value = store.largeValues.get(id);
-            if (!store.largeValues.isShared(id)) {
-                if (storedContents.remove(id)) records.add(new StorageRecord(StorageCodec.key(id), null));
-            } else if (value != null && storedContents.add(id))
-                records.add(new StorageRecord(StorageCodec.key(id), value.bytes()));
-        }
-        changedContents.clear();
+
         for (StateKey key : changed) {
-            Entry merged = store.getMerged(key);
-            records.add(recordOf(key, merged, store.pending.containsKey(key) ? store.visible.table.get(key) : merged));
+            Entry merged = store.entryOf(key);
+            records.add(recordOf(key, merged));
             if (key.isShared()) continue;
             // A name has only one of the two types of record.
             if (isExpiring(merged)) records.add(new StorageRecord(StorageCodec.key(key), null));
@@ -114,26 +92,24 @@ final class StatePersister {
         for (Origin origin : removedOrigins) records.add(new StorageRecord(StorageCodec.key(origin), null));
         removedOrigins.forEach(stored::remove);
         removedOrigins.clear();
+        records.addAll(obsolete);
+        obsolete.clear();
         return records.isEmpty() ? null : new StateEvent.Persist(records);
     }
 
     /** Returns a full snapshot of the records. Another thread may consume the stream, which does the encoding. */
     Stream<StorageRecord> snapshot() {
         List<StorageRecord> others = new ArrayList<>();
-        for (ContentId id : store.largeValues.ids()) {
-            Value value = store.largeValues.get(id);
-            if (value != null && store.largeValues.isShared(id))
-                others.add(new StorageRecord(StorageCodec.key(id), value.bytes()));
-        }
+
         for (OriginLog log : store.logs.allIncludingArchived())
             if (log.origin.shared() && log.complete > 0)
                 others.add(new StorageRecord(StorageCodec.key(log.origin), StorageCodec.progress(log)));
-        Map<StateKey, Entry> pending = new TreeMap<>(store.pending);
+
         Stream<StorageRecord> entries = store.visible
                 .table
                 .snapshot()
                 .filter(row -> isPersistent(row.key()))
-                .map(row -> recordOf(row.key(), pending.getOrDefault(row.key(), row.entry()), row.entry()));
+                .map(row -> recordOf(row.key(), row.entry()));
         return Stream.concat(entries, others.stream());
     }
 
@@ -145,13 +121,13 @@ final class StatePersister {
         return nodeState.hasDeadline() && nodeState.hasValue();
     }
 
-    private static StorageRecord recordOf(StateKey key, Entry merged, Entry visible) {
+    private static StorageRecord recordOf(StateKey key, Entry merged) {
         if (!key.isShared() && isExpiring(merged))
             return new StorageRecord(
                     StorageCodec.nodeStateKey(StorageCodec.EXPIRING_NODE_STATE, key),
                     StorageCodec.expiringValue(merged.latest()));
         byte[] value = null;
-        if (key.isShared() && !merged.isAbsent()) value = StorageCodec.value(new Saved(key, merged, visible));
+        if (key.isShared() && !merged.isAbsent()) value = StorageCodec.value(new KeyedEntry(key, merged));
         else if (!key.isShared() && merged.hasValue())
             value = merged.latest().value().bytes();
         return new StorageRecord(StorageCodec.key(key), value);

@@ -4,7 +4,6 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Convergence;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
-import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
@@ -14,9 +13,7 @@ import dev.grapevine.protocol.MemberSnapshot.Change;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
-import dev.grapevine.state.Snapshot.Saved;
-import dev.grapevine.state.StateMessage.Checkpoint;
-import dev.grapevine.state.StateMessage.CheckpointAck;
+import dev.grapevine.state.ReplicaContext.Timer;
 import dev.grapevine.state.StateMessage.Comparison;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Digests;
@@ -24,25 +21,19 @@ import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.state.StateMessage.Entries;
 import dev.grapevine.state.StateMessage.Fetch;
 import dev.grapevine.state.StateMessage.Finished;
-import dev.grapevine.state.StateMessage.Locate;
-import dev.grapevine.state.StateMessage.Located;
 import dev.grapevine.state.StateMessage.Offer;
 import dev.grapevine.state.StateMessage.Pull;
 import dev.grapevine.state.StateMessage.PullEntries;
 import dev.grapevine.state.StateMessage.Request;
 import dev.grapevine.state.StateMessage.Summary;
-import dev.grapevine.state.StateMessage.Transfer;
 import dev.grapevine.state.StateMessage.Watch;
 import dev.grapevine.state.reconcile.ReconcileMessage;
-import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -54,75 +45,39 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link StateStore} holds the entries. {@link WriteQueue} applies local writes and {@link WriteSpreader} spreads them.
  * {@link Scuttlebutt} finds what two nodes lack, {@link DeltaExchange} sends it if it is little, and otherwise {@link
- * DeltaPuller} pulls it. {@link LargeValueFetcher} transfers large values. {@link
- * FullReconciliation} takes over when versions cannot show what is missing. {@link StabilityTracker} learns which
- * members have an update.
+ * DeltaPuller} pulls it. {@link FullReconciliation} takes over when versions cannot show what is missing.
+ * {@link Watches} learn which members have an update. This class wires the parts and routes inputs; none of them knows it.
  */
 public final class StateReplica implements Protocol<StateMessage, StateCommand>, Drainable {
-    enum Timer {
-        EXCHANGE,
-        HEARTBEAT,
-        SERVE,
-        ADMIT,
-        GOSSIP,
-        WAIT_TIMEOUT,
-        COLLECT,
-        COMPACT,
-        FOLD,
-        SEARCH,
-        EXPIRE_LWW_TOMBSTONES,
-        EXPIRE_VALUES,
-        EXPIRE
-    }
 
-    private static final long MAX_REFUTED_VERSION = 1L << 56; // leaves ample room below MAX_VERSION
-    private static final long MAX_REFUTE_BACKOFF_NANOS = 60_000_000_000L;
-    private static final int REPAIR_ROUNDS = 3;
-
-    final StateSettings settings;
-    final RandomGenerator random;
-    final StateStore store;
-    final Timers<Timer> timers = new Timers<>();
-    final ByteBudget budget; // everything is charged to it, but only bulk transfers wait for it
-    final ByteBudget gossipBudget;
-    final DeltaPuller puller = new DeltaPuller(this);
-    final PullResponder pulls = new PullResponder(this);
-    final Followers followers = new Followers(this);
-    final LargeValueWindow largeValueWindow = new LargeValueWindow(this);
-    private final CheckpointResponder checkpoints = new CheckpointResponder(this);
-    final WriteSpreader spreader;
-    final HybridClock clock = new HybridClock();
-    final Scuttlebutt scuttlebutt;
-    final DeltaExchange deltas;
-    final FullReconciliation reconciliation;
-    final CounterCompactor counters;
-    private final LargeValueFetcher largeValues;
-    private final WriteQueue writes;
+    private final ReplicaContext context;
+    private final StateStore store;
+    private final Outbox outbox;
+    private final GossipRounds rounds;
+    private final Followers followers;
+    private final WriteSpreader spreader;
+    private final FullReconciliation reconciliation;
+    private final DeltaPuller puller;
+    private final PullResponder pulls;
+    private final DeltaExchange deltas;
+    private final Scuttlebutt scuttlebutt;
+    private final Watches watches;
+    private final AckedVersions acked;
+    private final ReplicationWaits waits;
+    private final ConvergenceTracker convergence;
     private final StabilityTracker stability;
+    private final CounterCompactor counters;
+    private final WriteQueue writes;
     private final ChangePublisher changes;
     private final LwwTombstones lwwTombstones;
     private final RestartGrace restartGrace;
     private final Expiry expiry;
-    private @Nullable StateLoader loader; // until the last batch has arrived
-    private @Nullable StatePersister persister;
-
-    Origin nodeStateOrigin;
-    Origin sharedOrigin;
-    final ReplicaMembers members = new ReplicaMembers();
-
-    boolean isJoining; // this node has not reached the cluster yet
-    boolean isColdStart; // it has stopped waiting for that
-    long nowNanos;
-    int datagramBytes;
-    private List<Effect<StateMessage>> effects = new ArrayList<>();
-    private boolean started;
-    private final Set<Origin> written = new LinkedHashSet<>(); // by the current input
     // A log that is known only from other origins' entries has never advanced, so changedNanos says nothing about it.
     private final Map<OriginLog, Long> stuckSinceNanos = new LinkedHashMap<>();
-    private long exchangeUntilNanos;
-    private long refutedNanos = Long.MIN_VALUE / 2; // when this node last refuted a forged version
-    private long refuteBackoffNanos;
-    private long sentBytes;
+    private @Nullable StateLoader loader; // until the last batch has arrived
+    private @Nullable StatePersister persister;
+    private List<Effect<StateMessage>> effects = new ArrayList<>();
+    private boolean started;
 
     /**
      * Creates a replica.
@@ -140,30 +95,34 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     /** Creates a replica that takes ownership of {@code store}, the state of an earlier process of this node. */
     StateReplica(String name, long generation, StateSettings settings, RandomGenerator random, StateStore store) {
         this.store = store;
-        this.settings = settings;
-        this.random = random;
-        nodeStateOrigin = new Origin(name, generation, false);
-        sharedOrigin = new Origin(name, generation, true);
-        budget = new ByteBudget(settings.bytesPerSecond(), settings.intervalNanos());
-        gossipBudget = new ByteBudget(settings.gossipBytesPerSecond(), settings.intervalNanos());
-        spreader = new WriteSpreader(this);
-        scuttlebutt = new Scuttlebutt(this);
-        deltas = new DeltaExchange(this);
-        stability = new StabilityTracker(this);
-        counters = new CounterCompactor(this, stability);
-        largeValues = new LargeValueFetcher(this);
-        writes = new WriteQueue(this);
-        changes = new ChangePublisher(this);
-        reconciliation = new FullReconciliation(this);
-        lwwTombstones = new LwwTombstones(this);
-        restartGrace = new RestartGrace(this);
-        expiry = new Expiry(this);
+        context = new ReplicaContext(name, generation, settings, random, store, this::publish);
+        outbox = new Outbox(context, effect -> effects.add(effect));
+        rounds = new GossipRounds(context);
+        var refuter = new VersionRefuter(context, () -> effects.add(new Effect.NewGeneration<>()));
+        followers = new Followers(context, outbox);
+        spreader = new WriteSpreader(context, outbox, followers);
+        reconciliation = new FullReconciliation(context, outbox, rounds);
+        puller = new DeltaPuller(context, outbox, rounds, refuter, spreader, reconciliation);
+        pulls = new PullResponder(context, outbox, puller);
+        deltas = new DeltaExchange(context, outbox, rounds, refuter, reconciliation, puller, pulls);
+        scuttlebutt = new Scuttlebutt(context, outbox, rounds, refuter, reconciliation, puller, deltas);
+        watches = new Watches(context, outbox);
+        acked = new AckedVersions(context, watches);
+        waits = new ReplicationWaits(context, acked, watches, spreader, this::complete);
+        convergence = new ConvergenceTracker(context, acked, watches);
+        stability = new StabilityTracker(context, outbox, watches);
+        counters = new CounterCompactor(context, watches);
+        writes = new WriteQueue(context, followers, spreader, counters, effect -> effects.add(effect));
+        changes = new ChangePublisher(context);
+        lwwTombstones = new LwwTombstones(context);
+        restartGrace = new RestartGrace(context);
+        expiry = new Expiry(context);
         store.listener = this::onReplaced;
     }
 
     /** Publishes {@link StateEvent.Persist} events from now on. */
     public void enablePersistence() {
-        persister = new StatePersister(store, nodeStateOrigin.node());
+        persister = new StatePersister(store, context.nodeStateOrigin.node());
     }
 
     /**
@@ -185,25 +144,24 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     /** Refreshes the members, handles the input and due timers, and then publishes all changes. */
     @Override
     public void handle(
-            Input<StateMessage, StateCommand> input, ProtocolContext context, List<Effect<StateMessage>> effects) {
+            Input<StateMessage, StateCommand> input, ProtocolContext node, List<Effect<StateMessage>> effects) {
         this.effects = effects;
-        nowNanos = context.nowNanos();
-        datagramBytes = context.maxDatagramBytes();
-        clock.wallClock(context.epochMillis());
-        store.visible.deadlines.setTime(clock.wallMillis(), nowNanos);
-        isJoining = context.isJoining();
-        isColdStart = isJoining && context.isColdStart();
-        if (input instanceof Input.ClockJumped(long nanos) && nanos > 0) members.onResume(nanos, nowNanos);
+        context.nowNanos = node.nowNanos();
+        outbox.datagramBytes = node.maxDatagramBytes();
+        context.clock.wallClock(node.epochMillis());
+        store.visible.deadlines.setTime(context.clock.wallMillis(), context.nowNanos);
+        context.isJoining = node.isJoining();
+        context.isColdStart = context.isJoining && node.isColdStart();
+        if (input instanceof Input.ClockJumped(long nanos) && nanos > 0)
+            context.members.onResume(nanos, context.nowNanos);
         if (input instanceof Input.MembershipChanged(MembershipEvent.Paused paused))
-            members.onResume(paused.pauseNanos(), nowNanos);
-        members.onLiveCount(context.liveMembers(), isGracefulLeave(input), nowNanos);
+            context.members.onResume(paused.pauseNanos(), context.nowNanos);
+        context.members.onLiveCount(node.liveMembers(), isGracefulLeave(input), context.nowNanos);
         int first = effects.size();
-        refreshMembers(input, context);
+        long logsBefore = store.logs.hash();
+        refreshMembers(input, node);
         switch (input) {
-            case Input.Received(Address from, StateMessage message) -> {
-                onMessage(from, message);
-                largeValues.fetch(from);
-            }
+            case Input.Received(Address from, StateMessage message) -> onMessage(from, message);
             case Input.CommandReceived(long id, StateCommand command) -> {
                 try {
                     onCommand(id, command);
@@ -214,39 +172,34 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 }
             }
             case Input.DigestMismatch(Address peer) -> scuttlebutt.begin(peer);
-            case Input.SendFailed(Address peer) -> {
-                puller.stop(peer);
-                largeValues.onSendFailed(peer);
-            }
+            case Input.SendFailed(Address peer) -> puller.stop(peer);
             default -> {}
         }
         writes.admit();
-        tick();
-        if (store.repeatDeletes(sharedOrigin)) onLocalWrite(sharedOrigin);
-        if (!written.isEmpty()) spreadWrites();
-        serve();
+        tick(node);
+        if (store.repeatDeletes(context.sharedOrigin)) context.onLocalWrite(context.sharedOrigin);
+        if (!context.written.isEmpty()) spreadWrites();
+        pulls.serve();
+        reconciliation.respond();
+        if (store.logs.hash() != logsBefore) watches.onAdvanced();
+        waits.update(input instanceof Input.Tick);
+        convergence.update();
+        stability.schedule();
+        writes.updateCredit(node.hasNameConflict());
         changes.publish();
         StateEvent persist = persister == null ? null : persister.pollChanges();
         if (persist != null) effects.add(first, new Effect.Publish<>(persist)); // before any command completes
     }
 
     private void spreadWrites() {
-        for (Origin origin : written) {
+        for (Origin origin : context.written) {
             OriginLog log = store.logs.get(origin);
             if (log == null) continue;
-            scuttlebutt.onAdvanced(log);
-            stability.onLocalWrite(origin);
+            rounds.onAdvanced(log);
+            convergence.onLocalWrite(origin);
         }
-        written.clear();
-        continueExchanges(spreader.spread());
-    }
-
-    /** Continues the bulk transfers. */
-    private void serve() {
-        checkpoints.serve();
-        pulls.serve();
-        reconciliation.respond();
-        largeValues.upload();
+        context.written.clear();
+        rounds.extend(spreader.spread());
     }
 
     private static boolean isGracefulLeave(Input<StateMessage, StateCommand> input) {
@@ -259,18 +212,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         switch (command) {
             case StateCommand.Update update -> writes.submit(id, List.of(update), false);
             case StateCommand.Batch(List<StateCommand.Update> updates) -> writes.submit(id, updates, true);
-            case StateCommand.AwaitReplication(
-                    StateKey key,
-                    long runId,
-                    long version,
-                    int replicas,
-                    long timeoutNanos) -> {
-                Origin origin =
-                        key.isShared() ? Origin.writer(runId) : new Origin(nodeStateOrigin.node(), runId, false);
-                stability.addWait(id, new LocalWrite(key, origin, version), replicas, timeoutNanos);
-            }
+            case StateCommand.AcceptedBatch batch -> writes.submit(id, batch);
+            case StateCommand.AwaitReplication wait -> waits.add(id, wait);
             case StateCommand.TrackConvergence() -> {
-                stability.trackConvergence();
+                convergence.track();
                 complete(id, true);
             }
             case StateCommand.Restore restore -> {
@@ -286,22 +231,21 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case Offer offer -> puller.onOffer(from, offer);
             case Pull pull -> {
                 followers.onPull(from, pull);
+                acked.onPull(pull);
                 pulls.onPull(from, pull);
             }
-            case Checkpoint checkpoint -> checkpoints.onCheckpoint(from, checkpoint);
-            case CheckpointAck ack -> largeValueWindow.onAck(from, ack);
+
             case Digests digests -> scuttlebutt.onMessage(from, digests);
             case Request request -> scuttlebutt.onMessage(from, request);
             case Delta delta -> deltas.onDelta(from, delta);
-            case Watch watch -> stability.onMessage(from, watch);
+            case Watch watch -> watches.onMessage(from, watch, counters::agrees);
+            case StateMessage.Stable stable -> stability.onStable(stable);
             case Comparison(ReconcileMessage compare) -> reconciliation.onMessage(from, compare);
             case Fetch fetch -> reconciliation.onMessage(from, fetch);
             case PullEntries pull -> reconciliation.onMessage(from, pull);
             case Entries entries -> reconciliation.onMessage(from, entries);
             case Finished finished -> reconciliation.onMessage(from, finished);
-            case Transfer(TransferMessage transfer) -> largeValues.onMessage(from, transfer);
-            case Locate locate -> largeValues.onMessage(from, locate);
-            case Located located -> largeValues.onMessage(from, located);
+
             case Encoded encoded -> throw new IllegalArgumentException("message was not decoded");
         }
     }
@@ -310,20 +254,19 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (!store.visible.table.isEmpty())
             throw new CommandRejectedException(
                     RejectionReason.CONFLICT, "state can only be restored into an empty store");
-        StateLoader activeLoader = loader == null ? new StateLoader(nodeStateOrigin.node()) : loader;
+        StateLoader activeLoader = loader == null ? new StateLoader(context.nodeStateOrigin.node()) : loader;
         loader = batch.more() ? activeLoader : null;
         activeLoader.add(batch.items(), batch.intact());
         if (batch.more()) return;
         // All of it is already persisted.
         store.listener = (key, before, after) -> lwwTombstones.onReplaced(key, after);
-        activeLoader.fill(store, nodeStateOrigin);
+        activeLoader.fill(store, context.nodeStateOrigin);
         store.listener = this::onReplaced;
         if (persister != null) persister.onRestored(activeLoader);
         expiry.onRestored();
-        store.logs.archiveRetired(nowNanos, 0); // the process may not run long enough to do it later
+        store.logs.archiveRetired(context.nowNanos, 0); // the process may not run long enough to do it later
         stability.collectUpTo(VersionVector.EMPTY);
-        if (digest() != 0) onRemoteUpdate();
-        if (!store.pending.isEmpty()) largeValues.scheduleSearch(1);
+        if (digest() != 0) rounds.extend(false);
     }
 
     // ---- time ----
@@ -332,57 +275,44 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     public long nextDeadlineNanos() {
         if (!started) return 0;
         return Math.min(
-                Math.min(timers.nextDeadlineNanos(), puller.nextDeadlineNanos()),
-                Math.min(reconciliation.nextDeadlineNanos(), largeValues.nextDeadlineNanos()));
+                Math.min(context.timers.nextDeadlineNanos(), puller.nextDeadlineNanos()),
+                Math.min(
+                        reconciliation.nextDeadlineNanos(),
+                        Math.min(watches.nextDeadlineNanos(), waits.nextDeadlineNanos())));
     }
 
-    private void tick() {
-        for (Timer due; (due = timers.pollDue(nowNanos)) != null; ) {
+    private void tick(ProtocolContext node) {
+        for (Timer due; (due = context.timers.pollDue(context.nowNanos)) != null; ) {
             switch (due) {
                 case EXCHANGE -> {
                     exchange();
-                    if (nowNanos < exchangeUntilNanos) timers.set(Timer.EXCHANGE, nowNanos + settings.intervalNanos());
+                    rounds.scheduleNext();
                 }
                 case HEARTBEAT -> {
                     checkAllOrigins();
-                    store.logs.archiveRetired(nowNanos);
+                    store.logs.archiveRetired(context.nowNanos);
                     reconcileIfStuck();
-                    if (!timers.isSet(Timer.EXCHANGE) && digest() != 0) exchange();
-                    timers.set(Timer.HEARTBEAT, nowNanos + settings.heartbeatNanos());
+                    if (rounds.isIdle() && digest() != 0) exchange();
+                    context.timers.set(Timer.HEARTBEAT, context.nowNanos + context.settings.heartbeatNanos());
                 }
-                case GOSSIP -> stability.gossip();
-                case WAIT_TIMEOUT -> stability.expireWaits();
-                case COLLECT -> stability.collectGarbage();
+                case TRACK -> convergence.ask();
+                case COLLECT -> stability.check();
                 case COMPACT -> counters.check();
-                case FOLD -> counters.onAgreed();
-                case SEARCH -> largeValues.search();
+
                 case EXPIRE_LWW_TOMBSTONES -> lwwTombstones.expire();
-                case SERVE, ADMIT, EXPIRE, EXPIRE_VALUES -> {} // every input looks at these
+                case SERVE, WATCH, ADMIT, EXPIRE, EXPIRE_VALUES -> {} // every input looks at these
             }
         }
-        reconciliation.tick();
-        puller.tick();
-        largeValues.tick();
+        reconciliation.tick(node::isReceivingFrom);
+        puller.tick(node::isReceivingFrom);
+        watches.tick();
         restartGrace.tick();
         expiry.tick();
     }
 
     private void exchange() {
-        Address peer = randomPeer();
+        Address peer = rounds.randomPeer();
         if (peer != null) scuttlebutt.begin(peer);
-    }
-
-    /**
-     * Keeps gossiping for about as many rounds as an update needs to reach all members, plus a margin. After a {@code
-     * broadcast} a few repair rounds are enough; the digests in probes catch the rest.
-     */
-    void continueExchanges(boolean broadcast) {
-        int rounds = broadcast
-                ? REPAIR_ROUNDS
-                : 36 - Integer.numberOfLeadingZeros(members.livePeers().size() + 1);
-        exchangeUntilNanos = Math.max(exchangeUntilNanos, nowNanos + rounds * settings.intervalNanos());
-        if (!timers.isSet(Timer.EXCHANGE))
-            timers.set(Timer.EXCHANGE, nowNanos + 1 + random.nextLong(settings.intervalNanos()) / 2);
     }
 
     // Starts a full reconciliation if the rest of a truncated delta does not arrive, for example because its sender
@@ -391,70 +321,32 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         List<OriginLog> stuck =
                 store.logs.all().stream().filter(deltas::isStuck).toList();
         stuckSinceNanos.keySet().retainAll(new HashSet<>(stuck));
-        for (OriginLog log : stuck) stuckSinceNanos.putIfAbsent(log, nowNanos);
+        for (OriginLog log : stuck) stuckSinceNanos.putIfAbsent(log, context.nowNanos);
         for (OriginLog log : stuck) {
-            long sinceNanos = Math.max(log.changedNanos, stuckSinceNanos.getOrDefault(log, nowNanos));
+            long sinceNanos = Math.max(log.changedNanos, stuckSinceNanos.getOrDefault(log, context.nowNanos));
             if (log.ended && lwwTombstones.isGraceOver(sinceNanos)) {
                 log.markComplete(Math.max(log.lastVersion(), log.requiredVersion));
                 store.logs.onLogChanged(log);
-                onRemoteUpdate();
+                rounds.extend(false);
                 continue;
             }
-            Address peer = randomPeer();
+            Address peer = rounds.randomPeer();
             if (peer != null) reconciliation.startIfIdle(peer);
             return;
         }
-    }
-
-    void setIfUnset(Timer timer, long deadlineNanos) {
-        if (!timers.isSet(timer)) timers.set(timer, deadlineNanos);
-    }
-
-    /** Makes sure that bulk transfers are looked at again by this time. */
-    void scheduleServe(long atNanos) {
-        long dueNanos = Math.max(nowNanos + 1, atNanos);
-        if (dueNanos < timers.deadlineNanos(Timer.SERVE)) timers.set(Timer.SERVE, dueNanos);
-    }
-
-    /** Returns whether more than half of the gossip budget is left. */
-    boolean hasSpareGossipBytes() {
-        return 2 * gossipBudget.available(nowNanos) > gossipBudget.capacity();
-    }
-
-    /** Returns whether the bandwidth limit leaves room for more than pulls. */
-    boolean hasBulkBytes() {
-        return !pulls.awaitsBudget() && budget.available(nowNanos) > 0;
-    }
-
-    /**
-     * Returns whether chunks or a reconciliation's entries may be sent now; under a bandwidth limit they take turns with
-     * pulls. If not, makes sure that they are looked at again.
-     */
-    boolean takeBulkTurn() {
-        if (budget.available(nowNanos) > 0) return pulls.yieldTurn();
-        scheduleServe(budget.availableAtNanos(1));
-        return false;
-    }
-
-    boolean isLocalOrigin(long origin) {
-        return origin == sharedOrigin.hash() || origin == nodeStateOrigin.hash();
-    }
-
-    /** Returns whether this node writes or follows a stream of this origin; see {@link WriteSpreader}. */
-    boolean hasStream(long origin) {
-        return spreader.isStreaming(origin) || puller.isFollowing(origin);
     }
 
     // ---- members ----
 
     // Refreshes the member list. A node without state skips this for peers that have none either, so that N idle nodes
     // do not keep N lists of N members.
-    private void refreshMembers(Input<StateMessage, StateCommand> input, ProtocolContext context) {
+    private void refreshMembers(Input<StateMessage, StateCommand> input, ProtocolContext node) {
         if (!started) {
             started = true;
-            timers.set(Timer.HEARTBEAT, nowNanos + random.nextLong(settings.heartbeatNanos()) + 1);
-            store.logs.setEndedTest(origin -> origin.shared() && members.hasEnded(origin));
-            updateMembers(MemberSnapshot.EMPTY, context.self());
+            context.timers.set(
+                    Timer.HEARTBEAT, context.nowNanos + context.random.nextLong(context.settings.heartbeatNanos()) + 1);
+            store.logs.setEndedTest(origin -> origin.shared() && context.members.hasEnded(origin));
+            updateMembers(MemberSnapshot.EMPTY, node.self());
             checkAllOrigins();
         }
         boolean needsFreshView = switch (input) {
@@ -471,28 +363,36 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             default -> !needsFreshView;
         };
         if (digest() == 0 && needsNoMembers) return;
-        MemberSnapshot snapshot = needsFreshView ? context.freshSnapshot() : context.snapshot();
-        if (!members.isCurrent(snapshot)) updateMembers(snapshot, context.self());
+        MemberSnapshot snapshot = needsFreshView ? node.freshSnapshot() : node.snapshot();
+        if (!context.members.isCurrent(snapshot)) updateMembers(snapshot, node.self());
     }
 
     private void updateMembers(MemberSnapshot snapshot, Member self) {
-        if (self.generation() > nodeStateOrigin.runId()) onNewGeneration(self.generation());
-        List<Change> changed = members.update(snapshot, self);
-        List<Address> arrivals = new ArrayList<>();
+        if (self.generation() > context.nodeStateOrigin.runId()) onNewGeneration(self.generation());
+        List<Change> changed = context.members.update(snapshot, self);
+
         for (Change change : changed) {
             Member before = change.before();
             Member after = change.after();
-            if (after != null && change.isArrival() && !after.name().equals(self.name())) arrivals.add(after.address());
+
             if (before != null && change.isDeparture()) expiry.onDeparture(before);
             if (before != null && after != null && before.generation() == after.generation()) continue;
             if (before != null) onProcessEnded(before);
             if (after != null) store.collector.updateEnded(new Origin(after.name(), after.generation(), true));
         }
-        if (!arrivals.isEmpty()) largeValues.onArrivals(arrivals);
-        scuttlebutt.onMembersChanged();
+        rounds.onMembersChanged();
         lwwTombstones.onMembersChanged();
-        stability.onMembersChanged(changed.stream().anyMatch(Change::isArrival));
+        if (context.members.liveHash() != context.view.hash()) updateView();
         stability.collectUpTo(VersionVector.EMPTY);
+    }
+
+    private void updateView() {
+        LiveView before = context.view;
+        context.view = context.members.liveView(context.nodeStateOrigin.node());
+        watches.onViewChanged(before);
+        acked.onViewChanged(before);
+        waits.onViewChanged();
+        convergence.onViewChanged();
     }
 
     private void onProcessEnded(Member member) {
@@ -509,7 +409,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     private void dropUnlessAccepted(Origin nodeState) {
-        if (members.accepts(nodeState) || store.logs.get(nodeState) == null) return;
+        if (context.members.accepts(nodeState) || store.logs.get(nodeState) == null) return;
         changes.flush(nodeState);
         restartGrace.start(nodeState);
     }
@@ -519,124 +419,55 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
      * the new origins.
      */
     private void onNewGeneration(long generation) {
-        Origin before = nodeStateOrigin;
+        Origin before = context.nodeStateOrigin;
         List<Map.Entry<StateKey, Sibling>> localValues = new ArrayList<>();
         Namespaces.nodeStateOf(store, before.node()).forEach((key, entry) -> {
             if (entry.hasValue()) localValues.add(Map.entry(key, entry.latest()));
         });
         store.detach(before);
-        nodeStateOrigin = new Origin(before.node(), generation, false);
-        Origin oldSharedOrigin = sharedOrigin;
-        sharedOrigin = new Origin(before.node(), generation, true);
-        store.renumber(oldSharedOrigin, sharedOrigin);
-        for (Saved saved : store.renumberNodeState(nodeStateOrigin, localValues))
-            store.replace(saved.key(), store.getMerged(saved.key()), saved.merged());
-        stability.onNewOrigins(before);
-        if (!localValues.isEmpty()) onLocalWrite(nodeStateOrigin);
-        if (store.visibleVersion(sharedOrigin) > 0) onLocalWrite(sharedOrigin);
-    }
-
-    /**
-     * Returns whether a peer claims versions that this node never wrote. If so, renumbers this node's values above
-     * them, or all nodes would ignore its next writes. Repeated claims are handled with backoff.
-     */
-    boolean refuteIfForged(long origin, long version) {
-        Origin localOrigin = origin == nodeStateOrigin.hash() ? nodeStateOrigin : sharedOrigin;
-        if (origin != localOrigin.hash()) return false;
-        OriginLog log = store.logs.get(localOrigin);
-        if (version <= (log == null ? 0 : log.maxVersion)) return false;
-        if (nowNanos - refutedNanos < refuteBackoffNanos) return true;
-        boolean repeated = nowNanos - refutedNanos < 8 * Math.max(refuteBackoffNanos, settings.intervalNanos());
-        refuteBackoffNanos =
-                repeated ? Math.min(MAX_REFUTE_BACKOFF_NANOS, 2 * refuteBackoffNanos + settings.intervalNanos()) : 0;
-        refutedNanos = nowNanos;
-        if (version > MAX_REFUTED_VERSION) {
-            effects.add(new Effect.NewGeneration<>()); // too few versions are left above it
-        } else {
-            store.renumber(localOrigin, version);
-            onLocalWrite(localOrigin);
-        }
-        return true;
-    }
-
-    @Nullable
-    Address randomPeer() {
-        List<Address> others = members.livePeers();
-        return others.isEmpty() ? null : others.get(random.nextInt(others.size()));
+        context.nodeStateOrigin = new Origin(before.node(), generation, false);
+        Origin oldSharedOrigin = context.sharedOrigin;
+        context.sharedOrigin = new Origin(before.node(), generation, true);
+        store.renumber(oldSharedOrigin, context.sharedOrigin);
+        for (KeyedEntry saved : store.renumberNodeState(context.nodeStateOrigin, localValues))
+            store.replace(saved.key(), store.entryOf(saved.key()), saved.entry());
+        waits.onNewOrigins();
+        convergence.onNewOrigins();
+        if (!localValues.isEmpty()) context.onLocalWrite(context.nodeStateOrigin);
+        if (store.visibleVersion(context.sharedOrigin) > 0) context.onLocalWrite(context.sharedOrigin);
     }
 
     // ---- effects ----
 
-    /** Sends a message with best effort. */
-    void send(Address to, StateMessage message) {
-        send(to, message, false);
-    }
-
-    /** Sends a message as gossip; {@code isReliable} if it must not be lost or reordered. */
-    void send(Address to, StateMessage message, boolean isReliable) {
-        Encoded encoded = Encoded.of(message);
-        chargeGossip(encoded.bytes().length);
-        effects.add(new Effect.Send<>(to, encoded, isReliable));
-    }
-
-    /** Sends a part of a transfer whose pace the receiver sets. It does not count as gossip. */
-    void sendBulk(Address to, StateMessage message, boolean isReliable) {
-        Encoded encoded = Encoded.of(message);
-        charge(encoded.bytes().length);
-        effects.add(new Effect.Send<>(to, encoded, isReliable));
-    }
-
-    void chargeGossip(int bytes) {
-        gossipBudget.available(nowNanos); // refills it first
-        gossipBudget.spend(bytes);
-        charge(bytes);
-    }
-
-    private void charge(int bytes) {
-        budget.available(nowNanos);
-        budget.spend(bytes);
-        sentBytes += bytes;
-    }
-
-    /** Sends a small message to all members. */
-    void broadcast(Encoded message) {
-        chargeGossip(message.bytes().length);
-        effects.add(new Effect.Broadcast<>(message));
-    }
-
-    void publish(StateEvent event) {
+    private void publish(StateEvent event) {
         effects.add(new Effect.Publish<>(event));
     }
 
-    void complete(long id, Object result) {
+    private void complete(long id, Object result) {
         effects.add(new Effect.Complete<>(id, result));
     }
 
-    void reject(long id, RejectionReason reason, String message) {
+    private void reject(long id, RejectionReason reason, String message) {
         effects.add(new Effect.Reject<>(id, reason, message));
-    }
-
-    /** Records a local write. All that one input causes are spread together. */
-    void onLocalWrite(Origin origin) {
-        written.add(origin);
-    }
-
-    /** Records that remote updates were applied. */
-    void onRemoteUpdate() {
-        onRemoteUpdate(false);
-    }
-
-    /** Records that remote updates were applied; {@code broadcast} if all members got the same message. */
-    void onRemoteUpdate(boolean broadcast) {
-        continueExchanges(broadcast);
-        stability.onAdvanced();
     }
 
     // ---- accessors, valid between inputs ----
 
     /** Returns the settings. Thread-safe. */
     public StateSettings settings() {
-        return settings;
+        return context.settings;
+    }
+
+    /**
+     * Returns how many {@linkplain StateCommand.Update#queuedBytes bytes} of updates this replica has room for. Within that,
+     * a caller may acknowledge them before it submits them as a {@link StateCommand.AcceptedBatch}. Thread-safe.
+     */
+    public long writeCredit() {
+        return writes.credit();
+    }
+
+    boolean isPulling(long origin) {
+        return puller.isPulling(origin);
     }
 
     /** Returns this node's store. */
@@ -668,7 +499,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         });
     }
 
-    /** Each range ends at a complete version. It starts at the version up to which this node has all bytes. */
+    /** Each range is one complete version. */
     @Override
     public List<SequenceRange> syncRanges() {
         return rangesOf(log -> true);
@@ -678,25 +509,19 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         List<SequenceRange> ranges = new ArrayList<>();
         for (OriginLog log : store.logs.all())
             if (selected.test(log) && log.complete > 0 && !log.isRetired())
-                ranges.add(new SequenceRange(log.origin.hash(), store.lostValues.versionWithBytes(log), log.complete));
+                ranges.add(new SequenceRange(log.origin.hash(), log.complete, log.complete));
         return ranges;
     }
 
     @Override
     public boolean contains(SequenceRange range) {
         OriginLog log = store.logs.get(range.source());
-        return log != null && store.lostValues.hasReached(log, range.last(), range.first());
+        return log != null && log.complete >= range.last();
     }
 
     /** Returns whether this node will not fetch a peer's range: it has archived the origin, or that is no member's. */
     public boolean ignores(SequenceRange range) {
-        return store.logs.isArchived(range.source(), range.last()) || scuttlebutt.isIgnored(range.source());
-    }
-
-    /** Returns whether some update waits for the bytes of a large value that is not known to be lost. */
-    public boolean awaitsValues() {
-        for (StateKey key : store.pending.keySet()) if (!store.lostValues.hasGivenWay(key)) return true;
-        return false;
+        return store.logs.isArchived(range.source(), range.last()) || rounds.isIgnored(range.source());
     }
 
     /** Node state is not drained, since it is deleted when its node leaves. */
@@ -716,9 +541,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     public List<SequenceRange> rangesToDrain(LongPredicate adopted) {
         List<SequenceRange> ranges = new ArrayList<>();
         for (OriginLog log : store.logs.all()) {
-            if (!log.origin.equals(sharedOrigin) && !adopted.test(log.origin.hash())) continue;
-            // Not the visible version, which stops at a key that waits for another writer's large value.
-            long version = store.lostValues.versionWithBytes(log);
+            if (!log.origin.equals(context.sharedOrigin) && !adopted.test(log.origin.hash())) continue;
+
+            long version = log.complete;
             if (version > 0) ranges.add(new SequenceRange(log.origin.hash(), 1, version));
         }
         return ranges;
@@ -727,7 +552,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     @Override
     public long heldUpTo(SequenceRange range) {
         OriginLog log = store.logs.get(range.source());
-        return log == null ? 0 : store.lostValues.acknowledgedVersion(log);
+        return log == null ? 0 : log.complete;
     }
 
     @Override
@@ -743,32 +568,26 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     /** Returns a digest that is equal on nodes with the same updates; 0 for none. */
     int digest() {
-        return Scuttlebutt.fold(store.logs.hash());
-    }
-
-    /** Returns a hash of the visible values; 0 while nodes with the same updates may still show different ones. */
-    int contentDigest() {
-        boolean isSettled = !timers.isSet(Timer.EXCHANGE) && store.isSettled();
-        return isSettled ? Scuttlebutt.fold(store.contentHash()) | 1 : 0;
+        return OriginLogRegistry.fold(store.logs.hash());
     }
 
     /** Returns the origin of this node's node state. */
     public Origin nodeStateOrigin() {
-        return nodeStateOrigin;
+        return context.nodeStateOrigin;
     }
 
     /** Returns the origin of this node's writes to shared entries. */
     public Origin sharedOrigin() {
-        return sharedOrigin;
+        return context.sharedOrigin;
     }
 
     /** Returns how many members are known to have this node's writes. */
     public Convergence convergence() {
-        return stability.convergence();
+        return convergence.convergence();
     }
 
     /** Returns the bytes of all messages sent so far. */
     public long sentBytes() {
-        return sentBytes;
+        return outbox.sentBytes();
     }
 }

@@ -1,8 +1,6 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.state.reconcile.IdMap;
-import dev.grapevine.transfer.ContentId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -47,16 +45,14 @@ public final class StateStore {
     final VisibleEntries visible;
     final IdMap ids; // the row id of each merged entry, by its id for set reconciliation
     final OriginLogRegistry logs;
-    final LargeValueStore largeValues = new LargeValueStore();
-    final TreeMap<StateKey, Entry> pending =
-            new TreeMap<>(); // merged, but not visible until the bytes of their large values arrive
-    final LostValues lostValues = new LostValues(this);
     final TombstoneCollector collector;
+    final SiblingLimit siblingLimit = new SiblingLimit();
+    private long valueBytes;
     Listener listener = (key, before, after) -> {};
     private final TreeSet<StateKey> deletesToRepeat =
             new TreeSet<>(); // keys whose version vector lacks the write that replaced a value
 
-    /** Notified of each change to a key's merged entry, and again when that becomes visible. */
+    /** Notified of each change to a key's entry. */
     @FunctionalInterface
     interface Listener {
         /** Handles a change; {@link Entry#ABSENT} stands for no entry. */
@@ -72,7 +68,7 @@ public final class StateStore {
     }
 
     StateStore(int spareOrigins, long hashSecret) {
-        visible = new VisibleEntries(hashSecret, pending::containsKey);
+        visible = new VisibleEntries(hashSecret);
         ids = new IdMap(hashSecret);
         logs = new OriginLogRegistry(hashSecret);
         collector = new TombstoneCollector(this, spareOrigins);
@@ -121,15 +117,15 @@ public final class StateStore {
         return visible.contentHash();
     }
 
-    /** Returns whether all known values are visible, and no others. */
+    /** Returns whether no node state of an ended process is still visible. */
     boolean isSettled() {
-        return pending.isEmpty() && !visible.hasInherited();
+        return !visible.hasInherited();
     }
 
     /** Returns the version up to which every update of {@code origin} is visible or was overwritten. */
     public long visibleVersion(Origin origin) {
         OriginLog log = logs.get(origin);
-        return log == null ? 0 : log.visibleVersion();
+        return log == null ? 0 : log.complete;
     }
 
     boolean hasSeen(VersionVector vector) {
@@ -143,10 +139,14 @@ public final class StateStore {
 
     // ---- merged state ----
 
-    /** Returns the merged entry of a key, even if it is not visible yet; {@link Entry#ABSENT} if there is none. */
-    Entry getMerged(StateKey key) {
-        Entry waiting = pending.isEmpty() ? null : pending.get(key);
-        return waiting == null ? visible.get(key) : waiting;
+    /** Returns the entry that is replicated for a key; {@link Entry#ABSENT} if there is none. */
+    Entry entryOf(StateKey key) {
+        return visible.get(key);
+    }
+
+    /** Returns the total size of all values. */
+    long valueBytes() {
+        return valueBytes;
     }
 
     /** Returns the key whose merged entry has this id; null if there is none. */
@@ -174,9 +174,7 @@ public final class StateStore {
             public Segment.Item next() {
                 if (!hasNext) throw new NoSuchElementException();
                 StateKey key = visible.table.key(slot.rowId());
-                Entry waiting = pending.get(key);
-                Entry merged = waiting == null ? visible.table.entry(slot.rowId()) : waiting;
-                Segment.Item item = new Segment.Item(slot.version(), key, merged);
+                Segment.Item item = new Segment.Item(slot.version(), key, visible.table.entry(slot.rowId()));
                 hasNext = slot.next();
                 return item;
             }
@@ -208,7 +206,7 @@ public final class StateStore {
 
     // ---- local writes ----
 
-    /** Writes a value and returns its version. A null {@code context} overwrites all visible and lost values. */
+    /** Writes a value and returns its version. A null {@code context} overwrites all values. */
     long put(Origin localOrigin, StateKey key, @Nullable VersionVector context, Value value, long timestamp) {
         return put(localOrigin, key, context, value, timestamp, 0);
     }
@@ -221,26 +219,33 @@ public final class StateStore {
             Value value,
             long timestamp,
             long deadlineMillis) {
-        VersionVector vector = context == null ? currentContext(key) : context;
-        Sibling sibling = new Sibling(localOrigin, nextVersion(localOrigin), timestamp, value, deadlineMillis, false);
-        return write(localOrigin, key, entry -> entry.afterWrite(vector, sibling));
+
+        long version = nextVersion(localOrigin);
+        return write(localOrigin, key, entry -> {
+            long later = timestamp == 0 || entry.isTombstone()
+                    ? timestamp
+                    : Math.max(timestamp, entry.latest().nextTimestamp());
+            return entry.afterWrite(
+                    context == null ? entry.context() : context,
+                    new Sibling(localOrigin, version, later, value, deadlineMillis, false));
+        });
     }
 
     /**
      * Assigns new versions to the node state of an earlier process. The caller must add the result to this store. Other
      * nodes show the old state until they have all of the new.
      */
-    List<Saved> renumberNodeState(Origin localOrigin, List<Map.Entry<StateKey, Sibling>> nodeState) {
+    List<KeyedEntry> renumberNodeState(Origin localOrigin, List<Map.Entry<StateKey, Sibling>> nodeState) {
         if (nodeState.isEmpty()) return List.of();
         OriginLog log = logs.of(localOrigin);
         long before = log.maxVersion;
         log.markComplete(before + nodeState.size());
         log.requiredVersion = log.maxVersion;
         nodeState.sort(Map.Entry.comparingByKey());
-        List<Saved> numbered = new ArrayList<>(nodeState.size());
+        List<KeyedEntry> numbered = new ArrayList<>(nodeState.size());
         nodeState.forEach(item -> {
             Entry entry = Entry.ofSingleWrite(item.getValue().withDot(localOrigin, before + numbered.size() + 1));
-            numbered.add(new Saved(item.getKey(), entry, entry));
+            numbered.add(new KeyedEntry(item.getKey(), entry));
         });
         return numbered;
     }
@@ -248,12 +253,8 @@ public final class StateStore {
     /** Deletes a value. Returns the version, or 0 if there was nothing to delete. */
     long remove(Origin localOrigin, StateKey key, @Nullable VersionVector context) {
         Entry current = visible.get(key);
-        if (current.isTombstone() && !lostValues.hasGivenWay(key)) return 0;
-        // Other nodes hide the values that stand in for a lost one only when that is deleted too.
-        boolean removesAll = context == null
-                || lostValues.hasGivenWay(key)
-                        && current.siblings().stream().allMatch(sibling -> sibling.isCoveredBy(context));
-        VersionVector vector = context == null || removesAll ? currentContext(key) : context;
+        if (current.isTombstone()) return 0;
+        VersionVector vector = context == null ? current.context() : context;
         long version = nextVersion(localOrigin);
         return write(localOrigin, key, entry -> entry.afterDelete(vector, localOrigin, version));
     }
@@ -273,7 +274,7 @@ public final class StateStore {
         if (deletesToRepeat.isEmpty()) return false;
         boolean any = false;
         for (StateKey key : deletesToRepeat) {
-            if (getMerged(key).isAbsent()) continue;
+            if (entryOf(key).isAbsent()) continue;
             long version = nextVersion(localOrigin);
             write(localOrigin, key, entry -> entry.with(localOrigin, version));
             any = true;
@@ -305,27 +306,17 @@ public final class StateStore {
         }
     }
 
-    /** Returns what a write without a context overwrites. */
-    VersionVector currentContext(StateKey key) {
-        VersionVector context = visible.get(key).context();
-        return lostValues.hasGivenWay(key) ? context.join(getMerged(key).context()) : context;
-    }
-
     private long nextVersion(Origin localOrigin) {
         return logs.of(localOrigin).maxVersion + 1;
     }
 
     private long write(Origin localOrigin, StateKey key, UnaryOperator<Entry> change) {
-        Entry before = getMerged(key);
-        Entry current = pending.containsKey(key) ? visible.get(key) : before;
+        Entry before = entryOf(key);
+
         Entry after = change.apply(before);
         replace(key, before, after);
         OriginLog log = logs.of(localOrigin);
-        if (pending.containsKey(key)) { // read-your-writes
-            log.release(key);
-            if (lostValues.hasGivenWay(key) && !after.presentSiblings().isEmpty()) lostValues.update(key, before);
-            else visible.put(key, change.apply(current));
-        }
+
         long version = after.context().get(localOrigin);
         log.advance(version, 0);
         logs.onLogChanged(log);
@@ -370,7 +361,7 @@ public final class StateStore {
     void merge(StateKey key, Entry remote) {
         if (remote.context().isCoveredBy(this::isCompleted))
             return; // a stale copy: everything in it is known or was overwritten
-        Entry before = getMerged(key);
+        Entry before = entryOf(key);
         Entry after = before.merge(remote, this::isCompleted);
         if (!after.equals(before)) replace(key, before, remote, after);
     }
@@ -378,14 +369,16 @@ public final class StateStore {
     private void replace(StateKey key, Entry before, Entry remote, Entry after) {
         if (key.isShared() && after.droppedUncoveredSibling(before, remote))
             deletesToRepeat.add(key); // node state has a single writer
+        if (siblingLimit.hasRoomAgain(key, after) && !after.context().equals(remote.context()))
+            deletesToRepeat.add(key);
         replace(key, before, after);
     }
 
-    /** Replaces a key's merged entry, and makes it visible if all its bytes are available. */
+    /** Replaces a key's entry. */
     void replace(StateKey key, Entry before, Entry merged) {
-        Entry after = merged.isSmall() ? merged : shareLargeValues(merged);
-        largeValues.onReplaced(key, before, after);
-        boolean isComplete = after.isComplete();
+        Entry after = siblingLimit.apply(key, merged);
+        siblingLimit.hasRoomAgain(key, after); // a local write carries the drop to the others
+        valueBytes += after.valueBytes() - before.valueBytes();
         visible.markCurrent(key);
         long rowId = visible.table.reserve(key);
         replaceId(rowId, key, before, after);
@@ -394,50 +387,18 @@ public final class StateStore {
             long old = before.context().get(vector.origin(i));
             if (old == vector.version(i)) continue;
             OriginLog log = logs.of(vector.origin(i));
-            if (!isComplete) logs.hold(log, key);
+
             log.move(rowId, old, vector.version(i));
             logs.onLogChanged(log);
         }
         collector.onChanged(key, after);
-        if (isComplete && !pending.containsKey(key)) visible.put(rowId, key, after);
-        else pending.put(key, after);
+        visible.put(rowId, key, after);
         listener.onReplaced(key, before, after);
-        if (isComplete) makeVisibleIfComplete(key, after);
-        else lostValues.update(key, before);
-    }
-
-    /** Takes the bytes of large values that an entry brings, and returns it with those that the store has. */
-    private Entry shareLargeValues(Entry entry) {
-        for (Sibling sibling : entry.siblings()) {
-            ContentId id = sibling.value().id();
-            if (id != null && sibling.value().isPresent()) onValueArrived(id, sibling.value());
-        }
-        return largeValues.withLoadedValues(entry);
     }
 
     private void replaceId(long rowId, StateKey key, Entry before, Entry after) {
         if (!before.isAbsent()) ids.remove(before.id(key));
         if (!after.isAbsent()) ids.put(after.id(key), rowId);
-    }
-
-    /** Stores the bytes of a large value and makes the entries that waited for it visible. */
-    void onValueArrived(ContentId id, Value value) {
-        List<StateKey> waiting = largeValues.keysWaitingFor(id);
-        if (!largeValues.onArrived(id, value)) return;
-        for (StateKey key : waiting) {
-            Entry filled = largeValues.withLoadedValues(getMerged(key));
-            pending.put(key, filled);
-            makeVisibleIfComplete(key, filled);
-            lostValues.update(key, filled);
-        }
-    }
-
-    // Makes a key visible if all its bytes are here.
-    private void makeVisibleIfComplete(StateKey key, Entry merged) {
-        if (!merged.isComplete() || pending.remove(key) == null) return;
-        logs.release(key);
-        visible.put(key, merged);
-        listener.onReplaced(key, merged, merged);
     }
 
     // ---- garbage collection ----
@@ -459,9 +420,9 @@ public final class StateStore {
 
     private void collectMerged(long rowId, StateKey key, Entry before, Entry after) {
         replaceId(rowId, key, before, after);
-        largeValues.onReplaced(key, before, after);
+        valueBytes += after.valueBytes() - before.valueBytes();
         collector.onChanged(key, after);
-        if (pending.remove(key) != null) logs.release(key);
+
         listener.onReplaced(key, before, after);
     }
 
@@ -473,7 +434,7 @@ public final class StateStore {
         OriginLog log = logs.remove(origin);
         if (log == null) return;
         for (StateKey key : new TreeSet<>(keysAfter(log, 0, Integer.MAX_VALUE))) {
-            collectMerged(visible.table.reserve(key), key, getMerged(key), Entry.ABSENT);
+            collectMerged(visible.table.reserve(key), key, entryOf(key), Entry.ABSENT);
             visible.inherit(key);
         }
     }
@@ -486,7 +447,7 @@ public final class StateStore {
      * that store and stays.
      */
     void reconcile(StateKey key, Entry remote, VersionVector remoteCompleted) {
-        Entry before = getMerged(key);
+        Entry before = entryOf(key);
         Entry after = before.withoutOverwritten(remote, remoteCompleted).merge(remote, this::isCompleted);
         if (remote.isAbsent() && after.isTombstone() && after.context().isCoveredBy(remoteCompleted::covers)) {
             if (!before.isAbsent()) collect(key, before, Entry.ABSENT);
@@ -502,8 +463,7 @@ public final class StateStore {
     void finishReconciliation(VersionVector completed, VersionVector collected) {
         for (int i = 0; i < completed.size(); i++) {
             OriginLog log = logs.of(completed.origin(i));
-            for (StateKey key : pending.keySet())
-                logs.hold(log, key); // they may show values that have since been deleted
+
             log.markComplete(completed.version(i));
             log.collected = Math.max(log.collected, collected.get(completed.origin(i)));
             logs.onLogChanged(log);

@@ -1,7 +1,5 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.Snapshot.Saved;
-import dev.grapevine.transfer.ContentId;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
@@ -14,12 +12,11 @@ import java.util.function.Consumer;
 /**
  * Encodes replicated state for storage. The first byte of a key is its type:
  * <ul>
- * <li>{@code e}: a shared entry, followed by namespace and name as strings. The value is the entry in wire format. If a
- *     large value is still missing, the previously visible entry follows, with the bytes of its own large values. The
- *     common case of one small write has a compact form: a zero, the 8-byte origin, version, timestamp and value.
+ * <li>{@code e}: a shared entry, followed by namespace and name as strings. The value is the entry in wire format. The
+ *     common case of one write has a compact form: a zero, the 8-byte origin, version, timestamp and value.
  * <li>{@code f}: a key of this node's node state, followed by its name in UTF-8. The value is stored as is.
  * <li>{@code t}: the same for a value with a deadline, whose 8 bytes precede it. A name has one of the two records.
- * <li>{@code c}: the bytes of a large shared value, followed by its content id.
+ * <li>{@code c}: only read; see {@link LegacyValues}.
  * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has two versions: updates
  *     are complete up to the first, and tombstones were collected up to the second.
  * </ul>
@@ -61,10 +58,6 @@ final class StorageCodec {
         return new Sibling(Sibling.PROTOTYPE.origin(), 1, 0, bytes, deadline, false);
     }
 
-    static byte[] key(ContentId id) {
-        return bytes(CONTENT, id::visitFields);
-    }
-
     static byte[] key(Origin origin) {
         return bytes(PROGRESS, out -> out.i64(origin.runId()));
     }
@@ -84,10 +77,6 @@ final class StorageCodec {
         return new String(key, 1, key.length - 1, StandardCharsets.UTF_8);
     }
 
-    static ContentId content(byte[] key) {
-        return ContentId.NONE.visitFields(keyReader(key));
-    }
-
     static Origin origin(byte[] key) {
         return Origin.writer(keyReader(key).i64(0));
     }
@@ -103,44 +92,35 @@ final class StorageCodec {
         return new long[] {in.varint(0L, 0, Origin.MAX_VERSION), in.varint(0L, 0, Origin.MAX_VERSION)};
     }
 
-    static byte[] value(Saved item) {
-        Sibling single = item.merged().singleWrite();
-        if (single != null && single.value().isSmall()) return singleWrite(single);
+    static byte[] value(KeyedEntry item) {
+        Sibling single = item.entry().singleWrite();
+        if (single != null && !single.value().isDelete()) return singleWrite(single);
         Fields out = Fields.growingWriter();
-        item.merged().visitStoredFields(out, item.key());
-        if (item.merged().isComplete() || item.visible().isAbsent()) return out.toByteArray();
-        Fields visibleOut = Fields.growingWriter(); // interning restarts
-        item.visible().visitStoredFields(visibleOut, item.key());
-        for (Sibling sibling : item.visible().siblings())
-            if (sibling.value().id() != null) visibleOut.bytes(sibling.value().bytes(), Value.MAX_BYTES);
-        out.raw(visibleOut.toByteArray(), visibleOut.position());
+        item.entry().visitStoredFields(out, item.key(), Value::visitFields);
         return out.toByteArray();
     }
 
     /**
-     * Decodes a shared entry without the bytes of its large values, which are stored under {@link #CONTENT}.
+     * Decodes a shared entry.
      *
      * @param previous any entry; the result shares equal objects with it
-     * @return the entry, and what is visible until those bytes arrive ({@link Entry#ABSENT} for nothing)
      * @throws MalformedPacketException if the bytes are corrupt
      */
-    static Saved entry(byte[] key, byte[] value, Saved previous) {
+    static KeyedEntry entry(byte[] key, byte[] value, KeyedEntry previous) {
+        return entry(key, value, previous, Value::visitFields);
+    }
+
+    static KeyedEntry entry(byte[] key, byte[] value, KeyedEntry previous, Sibling.ValueCodec values) {
         StateKey name = decodeKey(key, previous.key().namespace());
         if (value.length > 0 && value[0] == 0) {
             Entry single =
-                    Entry.ofSingleWrite(singleWrite(value, previous.merged().context()));
-            return new Saved(name, single, single);
+                    Entry.ofSingleWrite(singleWrite(value, previous.entry().context()));
+            return new KeyedEntry(name, single);
         }
         ByteBuffer from = ByteBuffer.wrap(value);
-        Entry merged = previous.merged().visitStoredFields(Fields.reader(from), name);
-        Entry visible = merged.isComplete() ? merged : Entry.ABSENT;
-        if (from.hasRemaining() && !merged.isComplete())
-            visible = Entry.ABSENT
-                    .visitStoredFields(Fields.reader(from), name)
-                    .withLoadedValues(id -> Value.stored(id, Wire.bytes(from, Value.MAX_BYTES)));
-        if (from.hasRemaining() || !visible.isComplete())
-            throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
-        return new Saved(name, merged, visible);
+        Entry entry = previous.entry().visitStoredFields(Fields.reader(from), name, values);
+        if (from.hasRemaining()) throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
+        return new KeyedEntry(name, entry);
     }
 
     private static byte[] singleWrite(Sibling single) {
@@ -180,7 +160,7 @@ final class StorageCodec {
         int timestampAt = varintEnd(value, versionAt);
         int bytesAt = varintEnd(value, timestampAt);
         long version = varint(value, versionAt, timestampAt);
-        if (version <= 0 || version > Origin.MAX_VERSION || value.length - bytesAt > Value.INLINE_BYTES)
+        if (version <= 0 || version > Origin.MAX_VERSION)
             throw new MalformedPacketException(Reason.BAD_VALUE, versionAt);
         long runId = 0;
         for (int i = 1; i < versionAt; i++) runId = runId << 8 | value[i] & 0xFF;

@@ -28,7 +28,7 @@ final class TombstoneCollector {
 
     int tombstones() {
         return (int) candidates.stream()
-                .filter(key -> store.getMerged(key).isTombstone())
+                .filter(key -> store.entryOf(key).isTombstone())
                 .count();
     }
 
@@ -63,7 +63,7 @@ final class TombstoneCollector {
     VersionVector requiredVersions(int maxOrigins) {
         VersionVector required = VersionVector.EMPTY;
         for (StateKey key : candidates) {
-            VersionVector vector = store.getMerged(key).context();
+            VersionVector vector = store.entryOf(key).context();
             if (!store.hasSeen(vector)) continue;
             if (required.size() + vector.size() > maxOrigins && required.size() > 0) break;
             required = required.join(vector);
@@ -88,9 +88,9 @@ final class TombstoneCollector {
     private int collectMatching(Predicate<VersionVector> filter) {
         int collected = 0;
         for (StateKey key : List.copyOf(candidates)) {
-            Entry before = store.getMerged(key);
+            Entry before = store.entryOf(key);
             if (!filter.test(before.context()) || !store.hasSeen(before.context())) continue;
-            if (store.pending.containsKey(key) && !before.isTombstone()) continue;
+
             collected++;
             store.collect(key, before, before.withoutHistory());
         }

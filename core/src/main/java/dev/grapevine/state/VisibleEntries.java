@@ -4,26 +4,23 @@ import dev.grapevine.state.StateEvent.Changed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 
 /**
- * The entries that readers see. A key keeps its previous values until the bytes of new large values arrive, and a
- * restarted node's state stays until its new process has rewritten it.
+ * The entries that readers see. A restarted node's state stays until its new process has rewritten it.
  *
  * <p>Any thread may call {@link #size} and the methods of {@link #table} that allow it.
  */
 final class VisibleEntries {
-    final EntryTable table; // a pending key has a row even if nothing of it is visible
+    final EntryTable table;
     final List<Changed> changes = new ArrayList<>(); // not published yet
     final Deadlines deadlines = new Deadlines();
-    private final Predicate<StateKey> isPending;
+
     private final TreeSet<StateKey> inherited = new TreeSet<>(); // node state of ended processes
     private long contentHash;
     private volatile int keysWithValue;
 
-    VisibleEntries(long hashSecret, Predicate<StateKey> isPending) {
+    VisibleEntries(long hashSecret) {
         this.table = new EntryTable(hashSecret);
-        this.isPending = isPending;
     }
 
     /** Returns the number of keys with a value. */
@@ -57,7 +54,7 @@ final class VisibleEntries {
         Entry before = table.entry(rowId);
         boolean hasDeadline = before.hasDeadline() || entry.hasDeadline();
         Entry after = hasDeadline ? deadlines.onReplaced(key, before, entry) : entry;
-        if (after.isAbsent() && !isPending.test(key)) table.remove(rowId, key);
+        if (after.isAbsent()) table.remove(rowId, key);
         else table.set(rowId, key, after);
         if (before.hasValue() != after.hasValue())
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer

@@ -2,36 +2,77 @@ package dev.grapevine.state;
 
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
+import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.state.StateCommand.Increment;
 import dev.grapevine.state.StateCommand.Update;
 import dev.grapevine.state.StateCommand.Write;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Applies local writes in order. They wait here while {@link Followers} are too far behind, or the {@link LargeValueWindow} is full. */
+/** Applies local writes in order. They wait here while {@link Followers} are too far behind. */
 final class WriteQueue {
     private static final int MAX_WRITES_PER_INPUT = 2048; // so that probes are answered in between
+    private static final long MAX_CREDIT_BYTES = 2 << 20; // about what the event loop applies in a few milliseconds
     private static final int DELTA_OVERHEAD_BYTES = 24;
 
     /** A command, and the outcomes of those of its updates that are done. */
     private record Queued(long id, List<Update> updates, boolean isBatch, List<WriteOutcome> outcomes) {}
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
+    private final Followers followers;
+    private final WriteSpreader spreader;
+    private final CounterCompactor counters;
+    private final Consumer<Effect<StateMessage>> effects;
     private final ArrayDeque<Queued> queue = new ArrayDeque<>();
     private long queuedBytes;
+    private boolean hasWritten;
+    private volatile long credit;
 
-    WriteQueue(StateReplica replica) {
-        this.replica = replica;
+    WriteQueue(
+            ReplicaContext context,
+            Followers followers,
+            WriteSpreader spreader,
+            CounterCompactor counters,
+            Consumer<Effect<StateMessage>> effects) {
+        this.context = context;
+        this.followers = followers;
+        this.spreader = spreader;
+        this.counters = counters;
+        this.effects = effects;
     }
 
     /** Queues a command; {@code isBatch} if it is a {@link StateCommand.Batch}. */
     void submit(long id, List<Update> updates, boolean isBatch) {
-        if (queuedBytes >= replica.settings.writeQueueBytes())
-            throw new CommandRejectedException(RejectionReason.OVERLOADED, replica.settings.writeQueueFullMessage());
+        if (queuedBytes >= context.settings.writeQueueBytes())
+            throw new CommandRejectedException(RejectionReason.OVERLOADED, context.settings.writeQueueFullMessage());
         for (Update update : updates) queuedBytes += update.queuedBytes();
         queue.add(new Queued(id, updates, isBatch, new ArrayList<>(updates.size())));
+    }
+
+    void submit(long id, StateCommand.AcceptedBatch batch) {
+        admit(Long.MAX_VALUE, Integer.MAX_VALUE); // for their order; the credit has covered them
+        List<WriteOutcome> outcomes = new ArrayList<>(batch.updates().size());
+        for (Update update : batch.updates())
+            outcomes.add(apply(update, true, (context.nowNanos - batch.acceptedNanos()[outcomes.size()]) / 1_000_000));
+        effects.accept(new Effect.Complete<>(id, new WriteOutcome.All(outcomes)));
+    }
+
+    /** See {@link StateReplica#writeCredit}. */
+    long credit() {
+        return credit;
+    }
+
+    /** Grants what the window and the limits have room for. The first write has shown that this node may write at all. */
+    void updateCredit(boolean hasNameConflict) {
+        if (!hasWritten) return;
+        long keys = (long) context.settings.maxEntries() - context.store.size();
+        long room = Math.min(keys * Update.MIN_QUEUED_BYTES, context.settings.maxBytes() - context.store.valueBytes());
+        credit = hasNameConflict || !queue.isEmpty()
+                ? 0
+                : Math.clamp(Math.min(room, followers.allowedBytes()), 0, MAX_CREDIT_BYTES);
     }
 
     boolean hasSharedWrites() {
@@ -41,43 +82,40 @@ final class WriteQueue {
     /** Applies as many queued writes as may be applied now. */
     void admit() {
         if (queue.isEmpty()) return;
-        long allowed = Math.min(replica.followers.allowedWrites(), MAX_WRITES_PER_INPUT);
-        long intervalNanos = replica.settings.intervalNanos(); // a peer's pull or ack ends a wait sooner
-        long retryNanos = allowed > 0 ? 1 : intervalNanos;
+        long allowedBytes = followers.allowedBytes();
+        admit(allowedBytes, MAX_WRITES_PER_INPUT);
+        long retryNanos = allowedBytes > 0 ? 1 : context.settings.intervalNanos(); // a pull ends the wait sooner
+        if (!queue.isEmpty()) context.schedule(ReplicaContext.Timer.ADMIT, context.nowNanos + retryNanos);
+    }
+
+    private void admit(long bytes, int writes) {
         for (Queued first; (first = queue.peek()) != null; complete(queue.remove())) {
             for (int i = first.outcomes().size(); i < first.updates().size(); i++) {
-                if (allowed-- == 0) {
-                    replica.timers.set(StateReplica.Timer.ADMIT, replica.nowNanos + retryNanos);
-                    return;
-                }
+                if (bytes <= 0 || writes-- == 0) return;
                 Update update = first.updates().get(i);
-                if (isLarge(update) && !replica.largeValueWindow.tryAdmit()) {
-                    replica.timers.set(StateReplica.Timer.ADMIT, replica.nowNanos + intervalNanos);
-                    return;
-                }
+                bytes -= update.queuedBytes();
                 queuedBytes -= update.queuedBytes();
-                first.outcomes().add(apply(update));
+                first.outcomes().add(apply(update, false, 0));
             }
         }
     }
 
-    private static boolean isLarge(Update update) {
-        byte[] value = update instanceof Write write ? write.value() : null;
-        return value != null && value.length > Value.INLINE_BYTES;
-    }
-
     private void complete(Queued command) {
-        if (command.isBatch()) replica.complete(command.id(), new WriteOutcome.All(command.outcomes()));
+        if (command.isBatch())
+            effects.accept(new Effect.Complete<>(command.id(), new WriteOutcome.All(command.outcomes())));
         else if (command.outcomes().getFirst() instanceof WriteOutcome.Rejected(RejectionReason reason, String message))
-            replica.reject(command.id(), reason, message);
-        else replica.complete(command.id(), command.outcomes().getFirst());
+            effects.accept(new Effect.Reject<>(command.id(), reason, message));
+        else
+            effects.accept(
+                    new Effect.Complete<>(command.id(), command.outcomes().getFirst()));
     }
 
-    private WriteOutcome apply(Update update) {
+    private WriteOutcome apply(Update update, boolean isAccepted, long ageMillis) {
+        hasWritten = true;
         try {
             update.check();
             return switch (update) {
-                case Write write -> apply(write);
+                case Write write -> apply(write, isAccepted, ageMillis);
                 case Increment increment -> apply(increment);
             };
         } catch (CommandRejectedException e) {
@@ -87,26 +125,26 @@ final class WriteQueue {
         }
     }
 
-    private LocalWrite apply(Write write) {
+    private LocalWrite apply(Write write, boolean isAccepted, long ageMillis) {
         StateKey key = write.key();
         byte[] bytes = write.value();
-        if (!key.isShared() && !key.owner().equals(replica.nodeStateOrigin.node()))
+        if (!key.isShared() && !key.owner().equals(context.nodeStateOrigin.node()))
             throw new IllegalArgumentException("only " + key.owner() + " can change its own node state");
-        VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
-        Origin origin = key.isShared() ? replica.sharedOrigin : replica.nodeStateOrigin;
-        if (bytes != null) checkLimits(key, origin, context, bytes);
+        VersionVector seen = write.context() == null ? null : VersionVector.of(write.context());
+        Origin origin = context.originFor(key);
+        if (bytes != null && !isAccepted) checkLimits(key, origin, seen, bytes);
         if (bytes == null && !write.timestamped())
-            return onApplied(key, origin, replica.store.remove(origin, key, context), 0);
+            return onApplied(key, origin, context.store.remove(origin, key, seen), 0);
         Value value = bytes == null ? Value.DELETED : Value.of(bytes);
-        long timestamp = write.timestamped() ? replica.clock.next() : 0;
-        long deadline = write.timeToLiveMillis() == 0 ? 0 : replica.clock.wallMillis() + write.timeToLiveMillis();
-        return onApplied(
-                key, origin, replica.store.put(origin, key, context, value, timestamp, deadline), value.size());
+        long timestamp = write.timestamped() ? context.clock.next(ageMillis) : 0;
+        long deadline =
+                write.timeToLiveMillis() == 0 ? 0 : context.clock.wallMillis() - ageMillis + write.timeToLiveMillis();
+        return onApplied(key, origin, context.store.put(origin, key, seen, value, timestamp, deadline), value.size());
     }
 
-    private void checkLimits(StateKey key, Origin origin, @Nullable VersionVector context, byte[] value) {
-        StateStore store = replica.store;
-        StateSettings settings = replica.settings;
+    private void checkLimits(StateKey key, Origin origin, @Nullable VersionVector seen, byte[] value) {
+        StateStore store = context.store;
+        StateSettings settings = context.settings;
         if (store.size() >= settings.maxEntries()) {
             Entry current = store.get(key);
             if (current == null || !current.hasValue())
@@ -114,12 +152,13 @@ final class WriteQueue {
                         RejectionReason.LIMIT_EXCEEDED,
                         "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
         }
-        long bytes = store.largeValues.bytes() + value.length;
+        if (seen != null) checkSiblings(key, seen, value);
+        long bytes = store.valueBytes() + value.length;
         if (bytes <= settings.maxBytes()) return;
-        VersionVector overwritten = context == null ? store.currentContext(key) : context;
+
         long ownBytes = 0;
-        for (Sibling sibling : store.getMerged(key).siblings()) {
-            if (!sibling.isCoveredBy(overwritten)) continue;
+        for (Sibling sibling : store.entryOf(key).siblings()) {
+            if (seen != null && !sibling.isCoveredBy(seen)) continue;
             bytes -= sibling.value().size();
             if (sibling.origin().equals(origin)) ownBytes += sibling.value().size();
         }
@@ -131,24 +170,31 @@ final class WriteQueue {
                             + " bytes, the limit is " + settings.maxBytes());
     }
 
+    private void checkSiblings(StateKey key, VersionVector seen, byte[] value) {
+        long bytes = SiblingLimit.bytes(Value.of(value));
+        for (Sibling sibling : context.store.entryOf(key).siblings())
+            if (!sibling.isCoveredBy(seen)) bytes += SiblingLimit.bytes(sibling.value());
+        if (bytes > SiblingLimit.MAX_BYTES)
+            throw new CommandRejectedException(
+                    RejectionReason.TOO_LARGE,
+                    "the siblings of " + key.name() + " would take " + bytes + " bytes, the limit is "
+                            + SiblingLimit.MAX_BYTES + ": read the key again and merge them");
+    }
+
     private LocalWrite apply(Increment increment) {
-        StateStore store = replica.store;
-        StateKey baseKey = CounterState.baseKey(increment.counter(), replica.nodeStateOrigin.node());
-        replica.counters.onIncrement(baseKey);
-        long generation = replica.nodeStateOrigin.runId();
+        StateStore store = context.store;
+        StateKey baseKey = CounterState.baseKey(increment.counter(), context.nodeStateOrigin.node());
+        counters.onIncrement(baseKey);
+        long generation = context.nodeStateOrigin.runId();
         StateKey key = CounterState.keyFor(store, baseKey, generation);
         Value value = Value.of(CounterState.add(store.get(key), generation, increment.delta()));
-        return onApplied(key, replica.sharedOrigin, store.put(replica.sharedOrigin, key, null, value, 0), value.size());
+        return onApplied(key, context.sharedOrigin, store.put(context.sharedOrigin, key, null, value, 0), value.size());
     }
 
     private LocalWrite onApplied(StateKey key, Origin origin, long version, int valueBytes) {
         if (version > 0) {
-            boolean isLarge = valueBytes > Value.INLINE_BYTES;
-            int bytes = DELTA_OVERHEAD_BYTES + key.name().length() + (isLarge ? 0 : valueBytes);
-            replica.followers.onWrite(bytes);
-            if (isLarge) replica.largeValueWindow.onWrite(origin, version, valueBytes);
-            replica.spreader.onWrite(bytes, isLarge);
-            replica.onLocalWrite(origin);
+            spreader.onWrite(origin, version, DELTA_OVERHEAD_BYTES + key.name().length() + valueBytes);
+            context.onLocalWrite(origin);
         }
         return new LocalWrite(key, origin, version);
     }

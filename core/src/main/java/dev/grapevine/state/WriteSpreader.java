@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.state.DeltaPacker.Backlog;
 import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.state.StateMessage.Offer;
+import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,45 +14,49 @@ import org.jspecify.annotations.Nullable;
 /**
  * Spreads this node's writes, once for each batch. A trickle is broadcast. More than that is a <em>stream</em>: the node
  * offers it to a few peers, which keep pulling it ({@link DeltaPuller}) and offer it to a few more. So a stream flows down
- * a random tree, and anti-entropy attaches the members that the offers missed.
+ * a random tree, and anti-entropy attaches the members whose offers were lost.
  */
 final class WriteSpreader {
-    static final int FANOUT = 4;
+    private static final int FANOUT = 4;
     private static final long TRICKLE_BYTES_PER_SECOND = 128 << 10; // above it, TCP costs less than datagrams
     private static final int BROADCAST_HEADER_BYTES = 40;
 
-    private final StateReplica replica;
+    private final ReplicaContext context;
+    private final Outbox outbox;
+    private final Followers followers;
     private final StateStore store;
     private final ByteBudget trickle;
     private final Map<Origin, Long> spreadVersions = new HashMap<>(); // of this node's origins; never iterated
     private long batchBytes;
-    private boolean hasLargeValue;
+
     private final long[] streamsUntilNanos = {Long.MIN_VALUE, Long.MIN_VALUE}; // of node state and of shared entries
 
-    WriteSpreader(StateReplica replica) {
-        this.replica = replica;
-        store = replica.store;
-        trickle = new ByteBudget(TRICKLE_BYTES_PER_SECOND, replica.settings.intervalNanos());
+    WriteSpreader(ReplicaContext context, Outbox outbox, Followers followers) {
+        this.context = context;
+        this.outbox = outbox;
+        this.followers = followers;
+        store = context.store;
+        trickle = new ByteBudget(TRICKLE_BYTES_PER_SECOND, context.settings.intervalNanos());
     }
 
     /** Adds a write to the batch; {@code bytes} is about its size in a delta. */
-    void onWrite(int bytes, boolean isLargeValue) {
+    void onWrite(Origin origin, long version, int bytes) {
         batchBytes += bytes;
-        hasLargeValue |= isLargeValue;
+        followers.onWrite(origin, version, bytes);
     }
 
     /** Returns whether this node's writes of that origin are a stream at present. */
     boolean isStreaming(long origin) {
-        return replica.isLocalOrigin(origin) && replica.nowNanos < streamsUntilNanos[index(origin)];
+        return context.isLocalOrigin(origin) && context.nowNanos < streamsUntilNanos[index(origin)];
     }
 
     /** Returns the last version of a local origin that was broadcast or offered. */
-    long spreadVersion(OriginLog log) {
+    private long spreadVersion(OriginLog log) {
         return spreadVersions.getOrDefault(log.origin, 0L);
     }
 
     private int index(long origin) {
-        return origin == replica.sharedOrigin.hash() ? 1 : 0;
+        return origin == context.sharedOrigin.hash() ? 1 : 0;
     }
 
     /**
@@ -60,59 +65,63 @@ final class WriteSpreader {
      * @return whether they were broadcast
      */
     boolean spread() {
-        boolean isTrickle = trickle.available(replica.nowNanos) > 0;
+        boolean isTrickle = trickle.available(context.nowNanos) > 0;
         if (isTrickle) trickle.spend(Math.min(batchBytes, (long) trickle.capacity()));
-        // All members would fetch a large value from this node at once. Gossip lets them fetch from each other.
-        boolean mayBroadcast = !hasLargeValue;
+
         batchBytes = 0;
-        hasLargeValue = false;
+
         boolean wasBroadcast = true;
-        for (Origin origin : List.of(replica.nodeStateOrigin, replica.sharedOrigin)) {
+        for (Origin origin : List.of(context.nodeStateOrigin, context.sharedOrigin)) {
             OriginLog log = store.logs.get(origin);
             if (log == null || log.maxVersion == spreadVersion(log)) continue;
-            wasBroadcast &= !replica.members.livePeers().isEmpty() && spread(log, isTrickle, mayBroadcast);
+            wasBroadcast &= !context.members.livePeers().isEmpty() && spread(log, isTrickle);
             spreadVersions.put(origin, log.maxVersion);
         }
         return wasBroadcast;
     }
 
-    private boolean spread(OriginLog log, boolean isTrickle, boolean mayBroadcast) {
+    private boolean spread(OriginLog log, boolean isTrickle) {
         long origin = log.origin.hash();
         boolean wasStreaming = isStreaming(origin);
         if (isTrickle) {
             if (wasStreaming) return false;
-            DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes - BROADCAST_HEADER_BYTES, true);
-            if (packer.packSmall(List.of(new Backlog(log, spreadVersion(log)))))
-                return mayBroadcast && broadcast(packer.finish(0));
+            DeltaPacker packer = new DeltaPacker(store, outbox.datagramBytes - BROADCAST_HEADER_BYTES, true);
+            if (packer.packSmall(List.of(new Backlog(log, spreadVersion(log))))) return broadcast(packer.finish(0));
         }
-        streamsUntilNanos[index(origin)] = replica.nowNanos + replica.settings.intervalNanos();
+        streamsUntilNanos[index(origin)] = context.nowNanos + context.settings.intervalNanos();
         if (wasStreaming) return false;
-        for (Address peer : replica.followers.onStreamStart(log, () -> samplePeers(null)))
-            replica.send(peer, new Offer(List.of(Scuttlebutt.versionOf(log)), true), true);
+        for (Address peer : followers.onStreamStart(origin, spreadVersion(log), () -> samplePeers(null)))
+            outbox.send(peer, new Offer(List.of(OriginVersion.of(log)), true), true);
         return false;
     }
 
     /** Each member forwards a broadcast about once, so all of them charge it to their budgets. Gossip repairs any loss. */
     private boolean broadcast(List<Encoded> deltas) {
         // When the budget is low, gossip is cheaper, because it skips overwritten values.
-        if (!replica.hasSpareGossipBytes()) return false;
-        for (Encoded delta : deltas) if (delta.bytes().length > replica.datagramBytes) return false;
-        deltas.forEach(replica::broadcast);
+        if (!outbox.hasSpareGossipBytes()) return false;
+
+        deltas.forEach(outbox::broadcast);
         return true;
     }
 
     /** Offers a stream that this node pulls from {@code source} to further peers. */
     void passOn(long origin, Address source) {
-        for (Address peer : samplePeers(source)) replica.scuttlebutt.offer(peer, List.of(origin), true);
+        for (Address peer : samplePeers(source)) outbox.offer(peer, List.of(origin), true);
     }
 
-    /** Returns up to {@link #FANOUT} random live peers. */
-    List<Address> samplePeers(@Nullable Address excluded) {
-        List<Address> peers = new ArrayList<>(replica.members.livePeers());
+    /** Returns up to {@link #FANOUT} live peers. One is the successor, so that no member is left out; the others are random. */
+    private List<Address> samplePeers(@Nullable Address excluded) {
+        List<Address> peers = new ArrayList<>(context.members.livePeers());
         peers.remove(excluded);
         List<Address> sample = new ArrayList<>(FANOUT);
+        if (peers.remove(context.view.successor())) sample.add(context.view.successor());
         while (sample.size() < FANOUT && !peers.isEmpty())
-            sample.add(peers.remove(replica.random.nextInt(peers.size())));
+            sample.add(peers.remove(context.random.nextInt(peers.size())));
         return sample;
+    }
+
+    /** Returns how many members will acknowledge a write of this local origin with their next pull. */
+    int pullingFollowers(Origin origin) {
+        return isStreaming(origin.hash()) ? followers.pulling(origin) : 0;
     }
 }

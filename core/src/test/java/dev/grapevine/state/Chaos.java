@@ -38,7 +38,7 @@ final class Chaos {
         int node = cluster.random().nextInt(cluster.nodes.length);
         for (int i = 0; i < 50 && cluster.up[node]; i++) {
             StateKey key = key(cluster, node, 12);
-            byte[] value = new byte[Value.INLINE_BYTES];
+            byte[] value = new byte[1024];
             cluster.random().nextBytes(value);
             cluster.write(node, key, cluster.random().nextInt(8) == 0 ? null : value, null);
         }
@@ -56,7 +56,7 @@ final class Chaos {
     private static byte[] value(RandomGenerator random) {
         byte[] value = Long.toString(random.nextLong(1 << 20)).getBytes(StandardCharsets.UTF_8);
         if (random.nextInt(30) != 0) return value;
-        byte[] large = new byte[Value.INLINE_BYTES + 1 + random.nextInt(150_000)];
+        byte[] large = new byte[1025 + random.nextInt(150_000)];
         random.nextBytes(large);
         return large;
     }

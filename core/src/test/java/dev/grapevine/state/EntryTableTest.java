@@ -100,9 +100,7 @@ class EntryTableTest {
                     ? Origin.writer(random.nextLong())
                     : new Origin(key.owner(), random.nextLong(Origin.MAX_GENERATION), false);
             long version = 1 + (random.nextLong(Origin.MAX_VERSION) >> random.nextInt(60));
-            byte[] bytes = new byte
-                    [List.of(0, 1, 127, Value.INLINE_BYTES, Value.INLINE_BYTES + 1)
-                            .get(random.nextInt(5))];
+            byte[] bytes = new byte[List.of(0, 1, 127, 1024, 1025).get(random.nextInt(5))];
             random.nextBytes(bytes);
             Value value = random.nextInt(5) == 0 ? Value.DELETED : Value.of(bytes);
             long timestamp = random.nextLong(Long.MAX_VALUE) >> random.nextInt(64);

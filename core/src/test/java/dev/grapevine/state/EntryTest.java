@@ -104,12 +104,12 @@ class EntryTest {
         HybridClock fast = new HybridClock();
         slow.wallClock(1_000_000);
         fast.wallClock(1_030_000);
-        long first = fast.next();
+        long first = fast.next(0);
         slow.observe(first);
-        assertThat(slow.next()).isGreaterThan(first);
+        assertThat(slow.next(0)).isGreaterThan(first);
         fast.wallClock(9_000_000);
-        long farFuture = fast.next();
+        long farFuture = fast.next(0);
         slow.observe(farFuture);
-        assertThat(slow.next()).isLessThan(farFuture);
+        assertThat(slow.next(0)).isLessThan(farFuture);
     }
 }

@@ -1,11 +1,14 @@
 package dev.grapevine.state;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The test oracle. Records every write and delete by its dot (origin and version), and which dots overwrote it. Decides
@@ -16,6 +19,7 @@ final class History {
 
     private final Map<Dot, StateKey> keys = new LinkedHashMap<>();
     private final Map<Dot, Set<Dot>> replacedBy = new HashMap<>(); // maps a write to the writes that overwrote it
+    private final Map<StateKey, Set<Sibling>> timestamped = new HashMap<>();
     private final Set<Dot> deletes = new HashSet<>();
 
     /** Records a write; {@code before} holds the values that it overwrites. */
@@ -29,11 +33,32 @@ final class History {
                     .add(dot);
     }
 
+    /** Records the timestamp of a write to an LWW map. */
+    void recordTimestamp(LocalWrite write, long timestamp) {
+        timestamped
+                .computeIfAbsent(
+                        write.key(),
+                        absent -> new TreeSet<>(
+                                Comparator.comparingLong(Sibling::timestamp).thenComparing(Comparator.naturalOrder())))
+                .add(new Sibling(write.origin(), write.version(), timestamp, Value.DELETED));
+    }
+
+    /** Returns the writes to an LWW map that win against this one. */
+    private List<Dot> winnersOver(StateKey key, Dot dot) {
+        return timestamped.getOrDefault(key, Set.of()).stream()
+                .map(write -> new Dot(write.origin(), write.version()))
+                .dropWhile(other -> !other.equals(dot))
+                .skip(1)
+                .toList();
+    }
+
     /** Returns each key's writes that were never overwritten, which all nodes must eventually show. */
     Map<StateKey, Set<Dot>> surviving() {
         Map<StateKey, Set<Dot>> surviving = new TreeMap<>();
         keys.forEach((dot, key) -> {
-            if (!deletes.contains(dot) && !replacedBy.containsKey(dot))
+            if (!deletes.contains(dot)
+                    && !replacedBy.containsKey(dot)
+                    && winnersOver(key, dot).isEmpty())
                 surviving.computeIfAbsent(key, absent -> new HashSet<>()).add(dot);
         });
         return surviving;
@@ -68,6 +93,7 @@ final class History {
         // A collected tombstone leaves no trace, so check that the deleted values are gone.
         if (deletes.contains(dot)) return entry == null || !showsValueDeletedBy(entry, dot);
         for (Dot next : replacedBy.getOrDefault(dot, Set.of())) if (hasUpdate(store, key, next, visited)) return true;
+        for (Dot winner : winnersOver(key, dot)) if (hasUpdate(store, key, winner, visited)) return true;
         return false;
     }
 

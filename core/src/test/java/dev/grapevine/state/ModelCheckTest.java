@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.state.DeltaPacker.Backlog;
 import dev.grapevine.state.StateMessage.Delta;
-import dev.grapevine.transfer.ContentId;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * A bounded model checker. It explores every order in which three stores can write and delete two keys, send each other
  * everything or one update, receive delayed and duplicated messages, run a full reconciliation, and collect tombstones
- * while the others are unreachable. It uses small values, and large ones whose bytes arrive later. {@code
+ * while the others are unreachable. It uses a multi-value map and an LWW map. {@code
  * -Dgrapevine.depth=7} searches deeper.
  */
 class ModelCheckTest {
@@ -38,18 +37,18 @@ class ModelCheckTest {
         final StateStore[] stores = new StateStore[NODES];
         final Map<Sibling, Set<Long>> replaced =
                 new HashMap<>(); // the writes that overwrote a sibling, as node × 1000 + version
-        final boolean large;
+        final boolean isLww;
         Delayed delayed = new Delayed(0, List.of());
         int writes;
         String trace = "";
 
-        World(boolean large) {
-            this.large = large;
+        World(boolean isLww) {
+            this.isLww = isLww;
             for (int i = 0; i < NODES; i++) stores[i] = new StateStore(0);
         }
 
         World copy(String step) {
-            World copy = new World(large);
+            World copy = new World(isLww);
             for (int i = 0; i < NODES; i++) copy.stores[i] = Stores.copy(stores[i], 0);
             replaced.forEach((dot, overwriters) -> copy.replaced.put(dot, new HashSet<>(overwriters)));
             copy.delayed = delayed;
@@ -61,7 +60,7 @@ class ModelCheckTest {
         String fingerprint() {
             StringBuilder text = new StringBuilder();
             for (StateStore store : stores) {
-                text.append('|').append(dots(store.entries())).append(dots(store.pending));
+                text.append('|').append(dots(store.entries()));
                 TreeSet<String> logs = new TreeSet<>();
                 for (OriginLog log : store.logs.all()) logs.add(log.toString());
                 text.append(logs);
@@ -95,25 +94,25 @@ class ModelCheckTest {
         return new Origin("n" + node, 1, true);
     }
 
-    private static StateKey key(int key) {
-        return StateKey.shared("mx", "k" + key);
+    private static StateKey key(World world, int key) {
+        return StateKey.shared(world.isLww ? "lx" : "mx", "k" + key);
     }
 
-    @ParameterizedTest(name = "large values: {0}")
+    @ParameterizedTest(name = "LWW: {0}")
     @ValueSource(booleans = {false, true})
-    void everyInterleavingConvergesAndResurrectsNothing(boolean large) {
+    void everyInterleavingConvergesAndResurrectsNothing(boolean isLww) {
         Deque<World> frontier = new ArrayDeque<>();
         Set<String> visited = new HashSet<>();
-        World first = new World(large);
-        if (large) { // start with a large value on two of the stores
+        World first = new World(isLww);
+        if (isLww) { // start with concurrent writes
             write(first, 0, 0, true);
-            send(first.stores[0], first.stores[1], true);
-            fetch(first, 1);
+            write(first, 1, 0, true);
+            first.writes--;
         }
         frontier.add(first);
         int levelSize = 1;
         int checked = 0;
-        int maxDepth = large ? DEPTH - 1 : DEPTH;
+        int maxDepth = isLww ? DEPTH - 1 : DEPTH;
         for (int depth = 0; depth <= maxDepth && !frontier.isEmpty(); depth++) {
             int nextLevelSize = 0;
             for (int i = 0; i < levelSize; i++) {
@@ -141,7 +140,7 @@ class ModelCheckTest {
                 World written = from.copy(" n" + node + " writes k" + key);
                 write(written, node, key, true);
                 successors.add(written);
-                Entry entry = from.stores[node].get(key(key));
+                Entry entry = from.stores[node].get(key(from, key));
                 if (entry == null || entry.isTombstone()) continue;
                 World removed = from.copy(" n" + node + " removes k" + key);
                 write(removed, node, key, false);
@@ -177,11 +176,7 @@ class ModelCheckTest {
                 apply(received.delayed.deltas, received.stores[node]);
                 successors.add(received);
             }
-            if (!from.stores[node].pending.isEmpty()) {
-                World arrived = from.copy(" n" + node + " gets the bytes");
-                fetch(arrived, node);
-                successors.add(arrived);
-            }
+
             if (!from.stores[node].collector.isEmpty()) {
                 World collected = from.copy(" n" + node + " collects tombstones while isolated");
                 collected.stores[node].collector.collect(from.stores[node].collector.requiredVersions(100));
@@ -193,12 +188,12 @@ class ModelCheckTest {
 
     private static void write(World world, int node, int key, boolean isPut) {
         StateStore store = world.stores[node];
-        Entry before = store.get(key(key));
-        byte[] bytes = new byte[world.large ? Value.INLINE_BYTES + 1 : 1];
+        Entry before = store.get(key(world, key));
+        byte[] bytes = new byte[1];
         bytes[0] = (byte) world.writes;
         long version = isPut
-                ? store.put(origin(node), key(key), null, Value.of(bytes), 0)
-                : store.remove(origin(node), key(key), null);
+                ? store.put(origin(node), key(world, key), null, Value.of(bytes), world.isLww ? 1 + node : 0)
+                : store.remove(origin(node), key(world, key), null);
         if (before != null)
             for (Sibling sibling : before.siblings())
                 world.replaced
@@ -227,7 +222,7 @@ class ModelCheckTest {
                 backlogs.add(new Backlog(log, Math.min(peerVersion, log.maxVersion)));
         }
         if (backlogs.isEmpty()) return List.of();
-        List<Delta> decoded = new ArrayList<>(); // encoded and decoded, which strips the bytes of large values
+        List<Delta> decoded = new ArrayList<>(); // encoded and decoded
         DeltaPacker packer = new DeltaPacker(from, messageBytes, false);
         packer.pack(backlogs, budgetBytes);
         for (StateMessage.Encoded encoded : packer.finish(0))
@@ -254,28 +249,9 @@ class ModelCheckTest {
         TreeSet<StateKey> keys = new TreeSet<>();
         for (StateStore replica : List.of(from, to)) {
             keys.addAll(replica.entries().keySet());
-            keys.addAll(replica.pending.keySet());
         }
-        for (StateKey key : keys) to.reconcile(key, withoutBytes(from.getMerged(key)), completed);
+        for (StateKey key : keys) to.reconcile(key, from.entryOf(key), completed);
         to.finishReconciliation(completed, from.logs.vector(Set.of(), log -> log.collected));
-    }
-
-    private static Entry withoutBytes(Entry entry) {
-        List<Sibling> siblings = new ArrayList<>();
-        for (Sibling sibling : entry.siblings()) {
-            Value value = sibling.value();
-            if (value.id() != null) value = Value.absent(value.id());
-            siblings.add(new Sibling(sibling.origin(), sibling.version(), sibling.timestamp(), value));
-        }
-        return new Entry(entry.context(), siblings);
-    }
-
-    private static void fetch(World world, int node) {
-        for (ContentId missing : world.stores[node].largeValues.missing())
-            for (StateStore replica : world.stores) {
-                Value value = replica.largeValues.get(missing);
-                if (value != null) world.stores[node].onValueArrived(missing, value);
-            }
     }
 
     private static boolean mayHaveGap(StateStore store) {
@@ -291,12 +267,6 @@ class ModelCheckTest {
                         if (store.visibleVersion(origin((int) (overwriter / 1000))) >= overwriter % 1000)
                             throw new AssertionError(
                                     sibling.origin() + ":" + sibling.version() + " was resurrected:" + world.trace);
-            for (Entry entry : store.pending.values())
-                for (Sibling sibling : entry.siblings())
-                    for (long overwriter : world.replaced.getOrDefault(sibling, Set.of()))
-                        if (store.logs.of(origin((int) (overwriter / 1000))).complete >= overwriter % 1000)
-                            throw new AssertionError(
-                                    sibling.origin() + ":" + sibling.version() + " is known again:" + world.trace);
         }
     }
 
@@ -308,7 +278,6 @@ class ModelCheckTest {
                     if (a == b) continue;
                     send(world.stores[a], world.stores[b], true);
                     if (mayHaveGap(world.stores[b])) reconcile(world.stores[a], world.stores[b]);
-                    fetch(world, b);
                 }
         assertNoResurrection(world);
         for (StateStore store : world.stores)

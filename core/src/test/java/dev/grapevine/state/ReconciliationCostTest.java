@@ -3,7 +3,6 @@ package dev.grapevine.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.TestRuns;
-import dev.grapevine.state.Snapshot.Saved;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,8 +23,8 @@ class ReconciliationCostTest {
         return StateKey.shared(Namespaces.multiValueMap("x"), "key" + i);
     }
 
-    private static Saved saved(StateKey key, Entry entry) {
-        return new Saved(key, entry, entry);
+    private static KeyedEntry saved(StateKey key, Entry entry) {
+        return new KeyedEntry(key, entry, entry);
     }
 
     /**
@@ -34,7 +33,7 @@ class ReconciliationCostTest {
      */
     static Snapshot snapshot(int entries, boolean tombstonesCollected) {
         Origin[] writers = {new Origin("w1", 1, true), new Origin("w2", 1, true), new Origin("w3", 1, true)};
-        List<Saved> items = new ArrayList<>(entries);
+        List<KeyedEntry> items = new ArrayList<>(entries);
         for (int i = 0; i < entries; i++) {
             Origin writer = writers[i % 3];
             long version = 2L + i / 3; // version 1 of each writer was deleted
@@ -72,7 +71,7 @@ class ReconciliationCostTest {
         long bytes = 0;
         for (var entry : store.entries().entrySet())
             bytes += StorageCodec.key(entry.getKey()).length
-                    + StorageCodec.value(new Saved(entry.getKey(), entry.getValue(), Entry.ABSENT)).length
+                    + StorageCodec.value(new KeyedEntry(entry.getKey(), entry.getValue(), Entry.ABSENT)).length
                     - 8; // minus the record's origin table
         return bytes;
     }
@@ -123,21 +122,19 @@ class ReconciliationCostTest {
             SplittableRandom random = new SplittableRandom(run * 1000L + differences);
             // While the other replica was unreachable, this one deleted and collected some entries, and wrote or
             // changed others. A changed entry counts as two differences, the old id and the new one.
-            List<Saved> items = new ArrayList<>(all.items());
+            List<KeyedEntry> items = new ArrayList<>(all.items());
             Origin writer = new Origin("n100", 1, true);
             VersionVector completed = all.completed();
             VersionVector collected = VersionVector.EMPTY;
             for (int i = 0; i < differences; i++) {
                 int index = random.nextInt(items.size());
                 Sibling sibling = new Sibling(writer, i + 1, 0, Value.of(new byte[8]));
-                Saved old = items.get(index);
+                KeyedEntry old = items.get(index);
                 if (i % 2 == 0) items.remove(index);
                 else if (changed)
                     items.set(
                             index,
-                            saved(
-                                    old.key(),
-                                    old.merged().afterWrite(old.merged().context(), sibling)));
+                            saved(old.key(), old.entry().afterWrite(old.entry().context(), sibling)));
                 else items.add(saved(key(ENTRIES + i), new Entry(VersionVector.of(writer, i + 1), List.of(sibling))));
                 completed = completed.with(writer, i + 1);
                 if (i % 2 == 0) collected = collected.with(writer, i + 1);

@@ -39,26 +39,6 @@ class ReplicaRulesTest {
     }
 
     @Test
-    void aWriteIsNotReportedAsReplicatedUntilItsLargeValueHasArrived() {
-        StateKey key = StateKey.shared("m", "k");
-        OriginLog log = new OriginLog(WRITER);
-        log.hold(key);
-        log.move(1, 0, 3);
-        log.markComplete(3);
-        assertThat(log.visibleVersion()).isZero();
-        assertThat(log.release(key)).isTrue();
-        assertThat(log.visibleVersion()).isEqualTo(3).isEqualTo(log.lastVersion());
-    }
-
-    @Test
-    void onlyLargeValuesOfSharedKeysAreStoredAsShared() {
-        Value large = Value.of(new byte[1 << 20]);
-        StateStore store = new StateStore();
-        store.put(WRITER, StateKey.shared("m", "k"), null, large, 0);
-        assertThat(store.largeValues.isShared(large.id())).isTrue();
-    }
-
-    @Test
     void aKeyBeyondLatin1KeepsItsName() {
         assertThat(PackedEntry.name(PackedEntry.packName("ключ"))).isEqualTo("ключ");
     }
@@ -96,8 +76,9 @@ class ReplicaRulesTest {
         StateKey key = StateKey.shared("m", "k");
         VersionVector vector = VersionVector.of(sibling.origin(), sibling.version());
         Fields out = Fields.growingWriter();
-        sibling.visitFields(out, key, vector, isStored);
-        return Sibling.PROTOTYPE.visitFields(Fields.reader(ByteBuffer.wrap(out.toByteArray())), key, vector, isStored);
+        sibling.visitFields(out, key, vector, isStored, Value::visitFields);
+        return Sibling.PROTOTYPE.visitFields(
+                Fields.reader(ByteBuffer.wrap(out.toByteArray())), key, vector, isStored, Value::visitFields);
     }
 
     @Test

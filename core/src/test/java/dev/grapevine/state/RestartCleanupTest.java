@@ -22,7 +22,7 @@ class RestartCleanupTest {
             cluster.restart(0, new StateStore());
             cluster.nodes[0].enablePersistence();
             cluster.submit(0, new StateCommand.Restore(List.copyOf(cluster.disks[0].values()), true, false));
-            assertThat(cluster.nodes[0].store().getMerged(key).context().size()).isLessThanOrEqualTo(MAX_ENDED_ORIGINS);
+            assertThat(cluster.nodes[0].store().entryOf(key).context().size()).isLessThanOrEqualTo(MAX_ENDED_ORIGINS);
             cluster.put(0, key, new byte[1]);
         }
     }

@@ -3,9 +3,7 @@ package dev.grapevine.state;
 import static dev.grapevine.state.StateCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +27,7 @@ class SilentMemberTest {
         for (int i = 0; i < WRITES; i++) {
             cluster.put(0, StateKey.shared("m", "k" + i), new byte[1]);
             cluster.awaitReplication(0, cluster.updates.getLast(), members);
+            cluster.runFor(1);
         }
     }
 
@@ -47,25 +46,5 @@ class SilentMemberTest {
         writeAndAwait(2);
         cluster.runFor(10 * SECOND);
         assertThat(cluster.completedWaits).hasSize(WRITES);
-    }
-
-    @Test
-    void itIsAskedRepeatedlyForALargeValueBeforeThatIsReportedLost() {
-        cluster.minDelayNanos = cluster.maxDelayNanos;
-        cluster.put(0, StateKey.shared("m", "k"), new byte[2 * Value.INLINE_BYTES]);
-        for (int step = 0; step < 1_000 && cluster.nodes[1].store().pending.isEmpty(); step++)
-            cluster.runFor(cluster.maxDelayNanos);
-        cluster.up[0] = false; // the entry has arrived, but not its value
-        List<StateMessage> questions = new ArrayList<>();
-        cluster.onSend = message -> {
-            if (message instanceof StateMessage.Locate && !hasReportedALoss()) questions.add(message);
-        };
-        cluster.runFor(120 * SECOND);
-        assertThat(hasReportedALoss()).isTrue();
-        assertThat(questions).as("to the writer and the silent member").hasSizeGreaterThan(2);
-    }
-
-    private boolean hasReportedALoss() {
-        return cluster.published.stream().anyMatch(StateEvent.ValueLost.class::isInstance);
     }
 }

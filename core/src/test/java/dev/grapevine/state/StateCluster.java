@@ -287,22 +287,18 @@ final class StateCluster {
 
     void write(int node, StateKey key, byte @Nullable [] value, @Nullable VersionVector context) {
         boolean isLww = key.namespace().startsWith("l"); // its removals are writes of a marker
-        overwrittenByCommand.put(
-                ++lastCommandId, overwrittenSiblings(nodes[node].store(), key, context, value == null && !isLww));
+        overwrittenByCommand.put(++lastCommandId, overwrittenSiblings(nodes[node].store(), key, context));
         byte[] contextBytes = context == null ? null : context.bytes();
         submit(node, new StateCommand.Write(key, value, contextBytes, isLww));
     }
 
-    private static Entry overwrittenSiblings(
-            StateStore store, StateKey key, @Nullable VersionVector context, boolean isRemoval) {
+    private static Entry overwrittenSiblings(StateStore store, StateKey key, @Nullable VersionVector context) {
         Entry current = Objects.requireNonNullElse(store.get(key), Entry.ABSENT);
         List<Sibling> replaced = new ArrayList<>();
         for (Sibling sibling : current.siblings())
-            if (context == null || context.covers(sibling.origin(), sibling.version())) replaced.add(sibling);
-        // A write without a context, or a removal of all that is visible, also supersedes lost values.
-        boolean replacesAll = context == null || isRemoval && replaced.equals(current.siblings());
-        if (replacesAll && store.lostValues.hasGivenWay(key))
-            replaced.addAll(store.getMerged(key).siblings());
+            if (context == null || Namespaces.isLww(key) || context.covers(sibling.origin(), sibling.version()))
+                replaced.add(sibling);
+
         return new Entry(current.context(), replaced);
     }
 
@@ -376,6 +372,10 @@ final class StateCluster {
                 Entry replaced = overwrittenByCommand.remove(commandId);
                 if (command instanceof StateCommand.Write write && update.version() > 0)
                     history.recordWrite(update, replaced == null ? Entry.ABSENT : replaced, write.value() == null);
+                if (Namespaces.isLww(update.key()))
+                    history.recordTimestamp(
+                            update,
+                            nodes[node].store().entryOf(update.key()).latest().timestamp());
             }
             case Effect.Reject<StateMessage> reject -> rejections.add(reject.message());
         }
@@ -400,7 +400,7 @@ final class StateCluster {
 
     private void checkOrder(int node, StateEvent.Changed changed) {
         if (changed.after().equals(Entry.ABSENT)) return; // node state is removed when its owner's process ends
-        for (Sibling sibling : changed.after().siblings()) if (sibling.value().id() != null) return;
+
         String stream = node + "/" + generations[node] + " receives "
                 + changed.after().context().origin(0);
         long version = changed.after().context().version(0);

@@ -53,9 +53,9 @@ class StateClusterTest {
         assertThat(cluster.bytes - bytes).isLessThanOrEqualTo(32 * (cluster.messages - messages));
     }
 
-    /** A request and a reply per member, plus the result, which stops further gossip. */
+    /** A request and a reply per member. */
     @Test
-    void aReplicationWaitTakesMillisecondsAndThreeMessagesPerMember() {
+    void aReplicationWaitTakesMillisecondsAndTwoMessagesPerMember() {
         StateCluster cluster = new StateCluster(50, StateCluster.settings(INTERVAL), 1);
         cluster.put(7, cluster.nodeStateKey(7, "role"), utf8("db"));
         cluster.runUntilConverged(10 * SECOND);
@@ -65,7 +65,7 @@ class StateClusterTest {
         cluster.runFor(SECOND / 20);
         assertThat(cluster.completedWaits).hasSize(1);
         cluster.runFor(SECOND);
-        assertThat(cluster.messages - messages).isBetween(147L, 160L); // with some heartbeats
+        assertThat(cluster.messages - messages).isBetween(98L, 111L); // with some heartbeats
     }
 
     @Test
@@ -300,47 +300,6 @@ class StateClusterTest {
     }
 
     @Test
-    void aTransferResumesFromAnotherNodeWhenItsSenderCrashes() {
-        StateCluster cluster = new StateCluster(4, StateCluster.settings(INTERVAL, 500_000), 3);
-        StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "large");
-        byte[] value = new byte[4_000_000];
-        cluster.random().nextBytes(value);
-        cluster.partition(0, 0, 1, 1);
-        cluster.put(0, key, value);
-        while (cluster.nodes[1].store().get(key) == null) cluster.runFor(INTERVAL);
-        cluster.heal();
-        long before = cluster.bytes;
-        while (cluster.bytes - before < 4_000_000) cluster.runFor(INTERVAL);
-        assertThat(cluster.nodes[2].store().get(key)).isNull();
-        assertThat(cluster.nodes[3].store().get(key)).isNull();
-        cluster.crash(0);
-        assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
-        Entry entry = cluster.nodes[3].store().get(key);
-        assertThat(entry).isNotNull();
-        assertThat(entry.latest().value().bytes()).isEqualTo(value);
-        assertThat(cluster.bytes - before).as("two transfers and little more").isLessThan(8_600_000);
-    }
-
-    @Test
-    void aLargeValueLostWithItsWriterIsReportedAndJoinersStillSync() {
-        StateCluster cluster = new StateCluster(4, StateCluster.settings(INTERVAL, 100_000), 1);
-        StateKey key = StateKey.shared(Namespaces.lwwMap("x"), "large");
-        cluster.put(1, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), new byte[10]);
-        cluster.runFor(5 * SECOND);
-        cluster.put(0, key, new byte[5_000_000]);
-        while (cluster.nodes[2].store().pending.isEmpty()) cluster.runFor(INTERVAL / 10);
-        cluster.crash(0);
-        cluster.runFor(60 * SECOND);
-        assertThat(cluster.published).anyMatch(event -> event instanceof StateEvent.ValueLost);
-        cluster.restart(0, new StateStore());
-        cluster.runFor(60 * SECOND);
-        for (StateReplica node : cluster.nodes)
-            assertThat(cluster.nodes[1].syncRanges()).allMatch(node::contains);
-        assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
-        assertThat(cluster.nodes[0].store().size()).isEqualTo(1);
-    }
-
-    @Test
     void storedStateIsRejectedOnceANodeHasOtherState() {
         StateCluster cluster = new StateCluster(1, StateCluster.settings(INTERVAL), 1);
         StateKey key = cluster.nodeStateKey(0, "key");
@@ -512,21 +471,6 @@ class StateClusterTest {
     }
 
     @Test
-    void aWriteWithoutAContextSupersedesALostValue() {
-        StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL), 1);
-        StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "k");
-        StateStore survivor = cluster.nodes[1].store();
-        cluster.put(0, key, new byte[5000]);
-        while (survivor.pending.isEmpty() && cluster.nowNanos < SECOND) cluster.runFor(cluster.minDelayNanos);
-        cluster.crash(0);
-        cluster.runFor(10 * SECOND);
-        assertThat(survivor.lostValues.hasGivenWay(key)).isTrue();
-        cluster.put(1, key, utf8("new"));
-        assertThat(survivor.pending).isEmpty();
-        assertThat(History.visible(survivor)).isEqualTo(cluster.history.surviving());
-    }
-
-    @Test
     void noDeletedKeyIsResurrectedUnderRandomFaults() {
         TestRuns.forEachSeed(40, 2_000, seed -> {
             StateCluster cluster = Chaos.run(5, seed, 60);
@@ -558,12 +502,12 @@ class StateClusterTest {
                 0,
                 new Input.Received<>(
                         peer, new StateMessage.Offer(List.of(new StateMessage.OriginVersion(origin, 9, 0)), false)));
-        assertThat(cluster.nodes[0].puller.isPulling(origin)).isTrue();
+        assertThat(cluster.nodes[0].isPulling(origin)).isTrue();
         for (int i = 0; i < 6; i++) {
             cluster.inject(0, new Input.Received<>(peer, new StateMessage.Delta(List.of(), false)));
             cluster.runFor(INTERVAL);
         }
-        assertThat(cluster.nodes[0].puller.isPulling(origin)).isFalse();
+        assertThat(cluster.nodes[0].isPulling(origin)).isFalse();
     }
 
     @Test
@@ -575,7 +519,7 @@ class StateClusterTest {
                 for (Map.Entry<StateKey, Entry> entry : node.store().entries().entrySet())
                     assertThat(entry.getValue().isTombstone()
                                     && node.store().hasSeen(entry.getValue().context()))
-                            .as("seed %d: %s of %s", seed, entry, node.nodeStateOrigin)
+                            .as("seed %d: %s of %s", seed, entry, node.nodeStateOrigin())
                             .isFalse();
         }
     }
@@ -611,5 +555,21 @@ class StateClusterTest {
         for (StateReplica replica : cluster.nodes)
             for (Entry entry : replica.store().entries().values())
                 assertThat(entry.context().size()).isLessThan(6);
+    }
+
+    @Test
+    void aLargeValueArrivesFromAnotherNodeWhenItsWriterCrashes() {
+        StateCluster cluster = new StateCluster(4, StateCluster.settings(INTERVAL, 500_000), 3);
+        StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "large");
+        byte[] value = new byte[4_000_000];
+        cluster.random().nextBytes(value);
+        cluster.put(0, key, value);
+        cluster.runFor(SECOND / 50);
+        assertThat(cluster.isConverged()).isFalse();
+        cluster.crash(0);
+
+        assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
+        assertThat(cluster.nodes[3].store().get(key).latestValue()).isEqualTo(value);
+        assertThat(cluster.bytes).as("three transfers and little more").isLessThan(12_100_000);
     }
 }

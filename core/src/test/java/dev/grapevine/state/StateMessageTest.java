@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.reconcile.ReconcileMessage;
-import dev.grapevine.transfer.Content;
-import dev.grapevine.transfer.ContentId;
-import dev.grapevine.transfer.TransferMessage;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -39,13 +36,13 @@ public class StateMessageTest {
                         Entry.ofSingleWrite(new Sibling(NODE_STATE, 1, 0, Value.DELETED, 1L << 41, false))),
                 new KeyedEntry(nodeStateKey, tombstone),
                 new KeyedEntry(shared, Entry.ABSENT));
-        ContentId id = Content.of(new byte[5000]).id();
+
         return List.of(
                 new StateMessage.Summary(
                         new int[] {-1}, 9, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
                 new StateMessage.Summary(new int[] {1, -2, 3, 4}, 0, List.of()),
                 new StateMessage.Offer(List.of(new OriginVersion(5, 6, 0)), true),
-                new StateMessage.Pull(300, 1 << 20, List.of(new OriginVersion(5, 6, 0))),
+                new StateMessage.Pull(300, 1 << 20, -7, List.of(new OriginVersion(5, 6, 0))),
                 new StateMessage.Delta(List.of(), true, 300, 0),
                 new StateMessage.Digests(4, List.of(0, 3), List.of(new OriginVersion(5, 6, 0))),
                 new StateMessage.Digests(0, List.of(), List.of(new OriginVersion(5, 0, 0))),
@@ -70,15 +67,12 @@ public class StateMessageTest {
                                 new Segment(
                                         NODE_STATE, 0, 2, 0, 1, List.of(new Segment.Item(2, nodeStateKey, tombstone)))),
                         true),
-                new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), 7, new byte[] {5}, true, 300),
+                new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), 7, new byte[] {5}, true, true),
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
                 new StateMessage.Fetch(
                         7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared), new long[] {-3}),
                 new StateMessage.Entries(200, entries, true),
                 new StateMessage.PullEntries(200, 1 << 20),
-                new StateMessage.Checkpoint(
-                        300, List.of(new OriginVersion(5, 6, 0)), List.of(new OriginVersion(5, 9, 0))),
-                new StateMessage.CheckpointAck(300, StateMessage.CheckpointAck.Progress.FETCHING),
                 new StateMessage.Finished(
                         7,
                         300,
@@ -86,9 +80,7 @@ public class StateMessageTest {
                         VersionVector.of(A, 3),
                         VersionVector.of(NODE_STATE, 1),
                         VersionVector.of(A, 9)),
-                new StateMessage.Locate(id),
-                new StateMessage.Located(id, false, entries),
-                new StateMessage.Transfer(new TransferMessage.Request(id, 0, 1, true)));
+                new StateMessage.Stable(4, List.of(new OriginVersion(1, 2, 0))));
     }
 
     @ParameterizedTest

@@ -1,7 +1,6 @@
 package dev.grapevine.state;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.Arrays;
 
@@ -16,7 +15,7 @@ class StorageCodecFuzzTest {
         try {
             switch (key[0]) {
                 case StorageCodec.ENTRY ->
-                    StorageCodec.entry(key, value, new Saved(StateKey.PROTOTYPE, Entry.ABSENT, Entry.ABSENT));
+                    StorageCodec.entry(key, value, new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT, Entry.ABSENT));
                 case StorageCodec.NODE_STATE, StorageCodec.EXPIRING_NODE_STATE -> {
                     StorageCodec.nodeStateName(key);
                     StorageCodec.nodeState(key[0], value);

@@ -2,8 +2,6 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.state.Snapshot.Saved;
-import dev.grapevine.transfer.Content;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,10 +20,10 @@ class StorageCodecTest {
     private final RandomGenerator random =
             RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", 7));
 
-    static List<Saved> entries() {
+    static List<KeyedEntry> entries() {
         Sibling small = new Sibling(A, 3, 0, Value.of(new byte[] {1, 2}));
         Sibling large = new Sibling(B, 5, 1L << 40, Value.of(new byte[5000]));
-        Value absent = Value.absent(Content.of(new byte[6000]).id());
+
         Sibling delete = new Sibling(A, 6, 1L << 40, Value.DELETED);
         Sibling expiring = new Sibling(A, 7, 1L << 40, small.value(), 1L << 41, false);
         return List.of(
@@ -40,27 +38,17 @@ class StorageCodecTest {
                 saved(
                         StateKey.shared("sx", "gone"),
                         new Entry(VersionVector.of(A, 6).with(B, 1), List.of())),
-                new Saved(
-                        StateKey.shared("mx", "in flight"),
-                        new Entry(VersionVector.of(A, 8), List.of(new Sibling(A, 8, 0, absent))),
-                        new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
-                new Saved(
-                        StateKey.shared("mx", "new"),
-                        new Entry(VersionVector.of(A, 9), List.of(new Sibling(A, 9, 0, absent))),
-                        Entry.ABSENT));
+                saved(StateKey.shared("mx", "large"), Entry.ofSingleWrite(large)));
     }
 
-    private static Saved saved(StateKey key, Entry entry) {
-        return new Saved(key, entry, entry);
+    private static KeyedEntry saved(StateKey key, Entry entry) {
+        return new KeyedEntry(key, entry);
     }
 
-    /** Encodes an entry and its large values as storage records, and loads them again. */
-    static Saved roundTrip(Saved saved) {
+    /** Encodes an entry as a storage record, and loads it again. */
+    static KeyedEntry roundTrip(KeyedEntry saved) {
         List<StorageRecord> records = new ArrayList<>();
-        for (Sibling sibling : saved.merged().siblings())
-            if (sibling.value().id() != null && sibling.value().isPresent())
-                records.add(new StorageRecord(
-                        StorageCodec.key(sibling.value().id()), sibling.value().bytes()));
+
         records.add(new StorageRecord(StorageCodec.key(saved.key()), StorageCodec.value(saved)));
         StateLoader loader = new StateLoader("a");
         loader.add(records, true);
@@ -78,7 +66,7 @@ class StorageCodecTest {
 
     @ParameterizedTest
     @MethodSource("entries")
-    void anEntryRoundTripsAndACorruptOneIsRejected(Saved saved) {
+    void anEntryRoundTripsAndACorruptOneIsRejected(KeyedEntry saved) {
         byte[] key = StorageCodec.key(saved.key());
         byte[] value = StorageCodec.value(saved);
         assertThat(roundTrip(saved)).isEqualTo(saved);
@@ -87,7 +75,7 @@ class StorageCodecTest {
             byte[] badKey = random.nextInt(4) == 0 ? corrupt(key) : key;
             byte[] badValue = corrupt(value);
             try {
-                Saved decoded = StorageCodec.entry(badKey, badValue, saved);
+                KeyedEntry decoded = StorageCodec.entry(badKey, badValue, saved);
                 assertThat(StorageCodec.entry(StorageCodec.key(decoded.key()), StorageCodec.value(decoded), saved))
                         .isEqualTo(decoded);
             } catch (MalformedPacketException e) {

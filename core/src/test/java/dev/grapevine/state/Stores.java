@@ -1,7 +1,5 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.Snapshot.Saved;
-import dev.grapevine.transfer.ContentId;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -18,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Snapshots and deep copies of a store, for tests. */
 final class Stores {
-    private static final Set<Class<?>> IMMUTABLE_TYPES = Set.of(
-            Origin.class, StateKey.class, Entry.class, KeyedEntry.class, Value.class, ContentId.class, byte[].class);
+    private static final Set<Class<?>> IMMUTABLE_TYPES =
+            Set.of(Origin.class, StateKey.class, Entry.class, KeyedEntry.class, Value.class, byte[].class);
     private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
 
     private static final Map<Class<?>, Constructor<?>> CONSTRUCTORS = new ConcurrentHashMap<>();
@@ -28,13 +26,11 @@ final class Stores {
 
     /** Returns a snapshot of a store, including other nodes' state. */
     static Snapshot snapshot(StateStore store) {
-        List<Saved> items = new ArrayList<>();
+        List<KeyedEntry> items = new ArrayList<>();
         store.entries().forEach((key, entry) -> {
-            if (!store.visible.isInherited(key)) items.add(new Saved(key, store.getMerged(key), entry));
+            if (!store.visible.isInherited(key)) items.add(new KeyedEntry(key, entry));
         });
-        store.pending.forEach((key, entry) -> {
-            if (store.get(key) == null) items.add(new Saved(key, entry, Entry.ABSENT));
-        });
+
         return new Snapshot(
                 items,
                 store.logs.vector(Set.of(), log -> log.complete),

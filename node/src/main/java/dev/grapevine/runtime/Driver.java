@@ -85,6 +85,22 @@ public interface Driver extends AutoCloseable {
      */
     void submit(Supplier<Command> command, Consumer<Object> onDone);
 
+    /**
+     * Like {@link #submit}, but the command precedes every packet and tick from now on. It is for what the application was told has
+     * happened already, so that the machine does not see the consequences first. It may overtake other commands.
+     */
+    default void submitFirst(Supplier<Command> command, Consumer<Object> onDone) {
+        submit(command, onDone);
+    }
+
+    /**
+     * Returns the future of a result that is known before the machine has taken its command. It is complete, except in a
+     * simulation, where the machine runs only while the caller waits.
+     */
+    default <T> CompletableFuture<T> acknowledge(T result) {
+        return CompletableFuture.completedFuture(result);
+    }
+
     /** Like {@link #submit}, with the future of {@link #command(Command)} instead of a callback. */
     CompletableFuture<Object> commandLazily(Supplier<Command> command);
 

@@ -15,7 +15,10 @@ import java.nio.channels.DatagramChannel;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +28,11 @@ import org.jspecify.annotations.Nullable;
 final class MachineRunner implements LoopHandler {
     private static final long SECOND_NANOS = 1_000_000_000;
     private static final long ERROR_BACKOFF_NANOS = 100_000_000;
+
+    record Submission(Supplier<Command> command, Consumer<Object> onDone) {}
+
+    /** See {@link Driver#submitFirst}. Any thread may add to it. */
+    final Queue<Submission> first = new ConcurrentLinkedQueue<>();
 
     private final EventLoop loop;
     private final Machine machine;
@@ -124,8 +132,16 @@ final class MachineRunner implements LoopHandler {
         if (dueNanos < nowNanos - loop.pauseNanos()) reportPause(nowNanos - dueNanos, nowNanos);
     }
 
+    void runFirst() {
+        for (int count = first.size(); count > 0; count--) {
+            Submission next = first.poll();
+            if (next != null) command(next.command.get(), next.onDone);
+        }
+    }
+
     void deliver(Input input) {
         if (!open) return;
+        if (!(input instanceof Input.CommandReceived)) runFirst();
         long now = loop.nowNanos();
         reportPauses(now);
         readWallClock(now);

@@ -171,6 +171,13 @@ public final class SocketDriver implements Driver {
     }
 
     @Override
+    public void submitFirst(Supplier<Command> command, Consumer<Object> onDone) {
+        var first = new MachineRunner.Submission(command, onDone);
+        runner.first.add(first);
+        if (!loop.submit(runner::runFirst) && runner.first.remove(first)) onDone.accept(rejection());
+    }
+
+    @Override
     public CompletableFuture<Object> commandLazily(Supplier<Command> command) {
         CompletableFuture<Object> result = promise();
         submit(command, outcome -> complete(result, outcome));

@@ -50,6 +50,8 @@ final class TcpEndpoint {
     long retryNanos;
     int retries;
     int inFlightBytes;
+    boolean throttled;
+    long lastDepartureNanos;
     long lastArrivalNanos;
     long lastActivityNanos;
 

@@ -16,6 +16,10 @@ import java.util.List;
 final class TcpTransport {
     private static final long MS = 1_000_000L;
     private static final int CHUNK_BYTES = 16_384;
+    private static final int MIN_CHUNK_BYTES = 1_400;
+    /** How much of a limited uplink's queue a connection fills, as Linux's TCP Small Queues leave room for other packets. */
+    private static final long QUEUE_NANOS = 20 * MS;
+
     /** Maximum number of bytes sent but not yet read by the peer's machine. */
     private static final int WINDOW_BYTES = 262_144;
     /** Initial retransmission timeout for a SYN (RFC 6298 §2.1). */
@@ -69,8 +73,11 @@ final class TcpTransport {
             throw new IllegalStateException(host + " wrote to stream " + end.id + " after closing it");
         ByteBuffer bytes = effect.bytes();
         int offset = bytes.position();
+        int chunkBytes = host.bytesPerSecond == 0
+                ? CHUNK_BYTES
+                : Math.clamp(host.bytesPerSecond / (1_000 * MS / QUEUE_NANOS), MIN_CHUNK_BYTES, CHUNK_BYTES);
         while (offset < bytes.limit()) {
-            byte[] chunk = new byte[Math.min(CHUNK_BYTES, bytes.limit() - offset)];
+            byte[] chunk = new byte[Math.min(chunkBytes, bytes.limit() - offset)];
             bytes.get(offset, chunk);
             simulation.hash().add(chunk, 0, chunk.length);
             end.outgoing.add(new TcpEndpoint.Chunk(chunk, false, false));
@@ -195,8 +202,9 @@ final class TcpTransport {
 
     /** Sends as much as the window allows, and reports {@code StreamDrained} once the buffer is empty. */
     private void pump(TcpEndpoint end) {
-        if (!end.connected || end.closed || end.retransmitting) return;
+        if (!end.connected || end.closed || end.retransmitting || end.throttled) return;
         while (!end.outgoing.isEmpty() && end.inFlightBytes < WINDOW_BYTES) {
+            if (throttle(end)) return;
             TcpEndpoint.Chunk chunk = end.outgoing.getFirst();
             if (!sendChunk(end, chunk)) return;
             end.outgoing.removeFirst();
@@ -209,6 +217,18 @@ final class TcpTransport {
             if (!end.closed && !end.closing && end.outgoing.isEmpty() && !end.drainPending)
                 simulation.deliver(end.host, new Input.StreamDrained(end.id));
         });
+    }
+
+    /** Returns whether the connection has its share of the uplink's queue. It then continues once that has room. */
+    private boolean throttle(TcpEndpoint end) {
+        long excessNanos = end.lastDepartureNanos - simulation.nowNanos() - QUEUE_NANOS;
+        end.throttled = excessNanos > 0 && end.inFlightBytes >= MIN_CHUNK_BYTES;
+        if (end.throttled)
+            schedule(end.host, excessNanos, () -> {
+                end.throttled = false;
+                pump(end);
+            });
+        return end.throttled;
     }
 
     /** Sends a chunk. If the path is blocked, schedules a retransmission and returns false. */
@@ -252,6 +272,7 @@ final class TcpTransport {
         end.lastArrivalNanos = Math.max(end.lastArrivalNanos, departureNanos + delay);
         end.lastActivityNanos = now;
         end.inFlightBytes += count;
+        end.lastDepartureNanos = departureNanos;
         end.host.traffic.streamBytesSent += wireBytes;
         simulation.schedule(end.lastArrivalNanos, peer.host, () -> onChunk(peer, chunk, wireBytes));
         return true;

@@ -143,6 +143,17 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         else future.complete(reply.result());
     }
 
+    @Override
+    public <T> CompletableFuture<T> acknowledge(T result) {
+        CompletableFuture<Object> future = new VirtualFuture<>(time);
+        pending.add(future);
+        time.after(Duration.ZERO, this, "a dependent stage of a future", () -> {
+            pending.remove(future);
+            future.complete(true);
+        });
+        return future.thenApply(done -> result);
+    }
+
     private RejectedException closedError() {
         return new RejectedException(RejectionReason.CLOSED, name + " is closed");
     }

@@ -11,7 +11,7 @@ class StateLimitsTest {
     void valuesMayTakeAQuarterOfTheHeap(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("small").heapBytes(128 << 20));
         LwwMap<byte[]> map = cluster.node(0).state().lwwMap("m", Codec.BYTES);
-        for (int i = 0; i < 4; i++) map.put("k" + i, new byte[8 << 20]).join();
+        for (int i = 0; i < 8; i++) map.put("k" + i, new byte[4 << 20]).join();
         assertThatThrownBy(() -> map.put("more", new byte[1]).join())
                 .hasMessageContaining("the limit is " + (32 << 20));
     }

@@ -38,7 +38,6 @@ final class ScenarioPage {
             Map.entry("joinedSeconds", "all joined, s after the last start"),
             Map.entry("convergedSeconds", "all views equal, s after the last fault"),
             Map.entry("seedShare", "seed node's traffic during the joins, × mean"),
-            Map.entry("stateValuesLost", "reports of a large value that no reachable member has"),
             Map.entry("stateDelaySeconds", "write visible on another node"),
             Map.entry("stateStaleSeconds", "age of the oldest missing update"),
             Map.entry("stateMeanStaleSeconds", "mean age of the oldest missing update, s"),

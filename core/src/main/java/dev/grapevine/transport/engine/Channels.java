@@ -121,6 +121,14 @@ final class Channels {
 
     // ---- receiving
 
+    boolean isReceivingFrom(Address peer) {
+        long sinceNanos = context.nowNanos - GIVE_UP_TIMEOUTS * context.timeoutNanos;
+        return receivers.entrySet().stream()
+                .anyMatch(item -> item.getKey().peer.equals(peer)
+                        && item.getValue().bufferedBytes() > 0
+                        && item.getValue().activeNanos() > sinceNanos);
+    }
+
     void onSegment(Segment segment, Inbox.Arrival arrival) {
         Address peer = arrival.source().sender();
         if (!inbox.believes(peer, arrival.protection())) return;

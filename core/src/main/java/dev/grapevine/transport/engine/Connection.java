@@ -44,6 +44,7 @@ final class Connection implements Stream.Handler {
     private long ackDueNanos = NEVER;
     private long readyNanos;
     private long activeNanos;
+    private long receivedNanos;
     private long progressNanos;
     private long stallDueNanos = NEVER;
     private long connectDueNanos = NEVER;
@@ -189,6 +190,13 @@ final class Connection implements Stream.Handler {
         return peer;
     }
 
+    /** Returns whether a packet has arrived in part, and has not stalled. */
+    boolean isReceiving() {
+        return stream != null
+                && stream.frames.hasPartialFrame()
+                && context.nowNanos - receivedNanos < STALL_TIMEOUTS * context.timeoutNanos;
+    }
+
     /** Handles the first packet of a peer's pooled connection. */
     void onSender(Address sender) {
         if (peer == null) peer = sender;
@@ -209,6 +217,7 @@ final class Connection implements Stream.Handler {
     @Override
     public void onBytes(Stream from) {
         stream = from;
+        receivedNanos = context.nowNanos;
         if (from.frames.hasPartialFrame()) onData(); // a long packet is acked as it arrives
         if (ackDueNanos != NEVER && from.receivedBytes - ackSentEnd >= ACK_EVERY_BYTES)
             streams.write(from, takeAck(from));

@@ -131,6 +131,11 @@ final class ConnectionPool {
         for (Connection connection : readyConnections()) if (former.equals(connection.peer())) connection.close();
     }
 
+    boolean isReceivingFrom(Address peer) {
+        return readyConnections().stream()
+                .anyMatch(connection -> peer.equals(connection.peer()) && connection.isReceiving());
+    }
+
     private List<Connection> readyConnections() {
         List<Connection> ready = new ArrayList<>(opened);
         ready.addAll(accepted);

@@ -336,6 +336,11 @@ public final class Transport {
         return members <= ConnectionPool.MAX_OPENED;
     }
 
+    /** Returns whether a reliable message from this peer has arrived in part, and has not stalled. */
+    public boolean isReceivingFrom(Address peer) {
+        return pool.isReceivingFrom(peer) || channels.isReceivingFrom(peer);
+    }
+
     // ---- paths
 
     private Carrier directCarrier(Address to) {

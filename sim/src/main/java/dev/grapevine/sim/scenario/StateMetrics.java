@@ -14,7 +14,6 @@ import dev.grapevine.state.Origin;
 import dev.grapevine.state.ReplicationProgress;
 import dev.grapevine.state.Sibling;
 import dev.grapevine.state.StateCommand;
-import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateEvent.Changed;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StateStore;
@@ -50,7 +49,6 @@ final class StateMetrics implements Observer {
     private final Map<Integer, Long> bytesBefore = new HashMap<>(); // looked up, never iterated
     private BiConsumer<Host, LocalWrite> writeListener = (host, update) -> {};
     private long writeCount;
-    private long lostValues;
     private boolean generationChanged; // the node moved to a new generation
     private boolean restoring; // restored values are not new
 
@@ -88,7 +86,6 @@ final class StateMetrics implements Observer {
         } else if (effect instanceof Effect.Publish publish) {
             if (publish.event() instanceof Changed changed) changes.add(changed);
             if (publish.event() instanceof SelfChanged) generationChanged = true;
-            if (publish.event() instanceof StateEvent.ValueLost) lostValues++;
         }
     }
 
@@ -233,7 +230,6 @@ final class StateMetrics implements Observer {
         metrics.put("stateWrites", writeCount);
         metrics.put("stateKeys", first == null ? 0 : first.store().size());
         metrics.put("stateTombstones", first == null ? 0 : first.store().tombstones());
-        metrics.put("stateValuesLost", lostValues);
         metrics.put("stateDelaySeconds", delays.inSeconds());
         metrics.put("stateStaleSeconds", staleness.inSeconds());
         metrics.put("stateMeanStaleSeconds", Math.round(staleness.mean() / 1e7) / 100.0);

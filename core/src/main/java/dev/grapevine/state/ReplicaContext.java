@@ -1,0 +1,79 @@
+package dev.grapevine.state;
+
+import dev.grapevine.internal.Timers;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/** What all parts of a {@link StateReplica} share: the store, the members and the time. It leads to no other part, and sends nothing. */
+final class ReplicaContext {
+    enum Timer {
+        EXCHANGE,
+        HEARTBEAT,
+        SERVE,
+        ADMIT,
+        WATCH,
+        TRACK,
+        COLLECT,
+        COMPACT,
+        EXPIRE_LWW_TOMBSTONES,
+        EXPIRE_VALUES,
+        EXPIRE
+    }
+
+    final StateSettings settings;
+    final RandomGenerator random;
+    final StateStore store;
+    final Timers<Timer> timers = new Timers<>();
+    final HybridClock clock = new HybridClock();
+    final ReplicaMembers members = new ReplicaMembers();
+    final Set<Origin> written = new LinkedHashSet<>(); // by the current input
+    private final Consumer<StateEvent> events;
+
+    Origin nodeStateOrigin;
+    Origin sharedOrigin;
+    LiveView view = LiveView.EMPTY;
+    boolean isJoining; // this node has not reached the cluster yet
+    boolean isColdStart; // it has stopped waiting for that
+    long nowNanos;
+
+    ReplicaContext(
+            String name,
+            long generation,
+            StateSettings settings,
+            RandomGenerator random,
+            StateStore store,
+            Consumer<StateEvent> events) {
+        this.settings = settings;
+        this.random = random;
+        this.store = store;
+        this.events = events;
+        nodeStateOrigin = new Origin(name, generation, false);
+        sharedOrigin = new Origin(name, generation, true);
+    }
+
+    /** Returns the origin with which this node writes that key. */
+    Origin originFor(StateKey key) {
+        return key.isShared() ? sharedOrigin : nodeStateOrigin;
+    }
+
+    boolean isLocalOrigin(long origin) {
+        return origin == sharedOrigin.hash() || origin == nodeStateOrigin.hash();
+    }
+
+    /** Records a local write. All that one input causes are spread together. */
+    void onLocalWrite(Origin origin) {
+        written.add(origin);
+    }
+
+    void publish(StateEvent event) {
+        events.accept(event);
+    }
+
+    /** Makes sure that a timer fires by this time, but after the current input. */
+    void schedule(Timer timer, long atNanos) {
+        long dueNanos = Math.max(nowNanos + 1, atNanos);
+        if (dueNanos < timers.deadlineNanos(timer)) timers.set(timer, dueNanos);
+    }
+}

@@ -1,0 +1,191 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
+import dev.grapevine.internal.Timers;
+import dev.grapevine.protocol.TimedOut;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+
+/** The callers that wait for their writes to replicate. They queue by version, so that one cumulative ack completes many. */
+final class ReplicationWaits {
+    private static final int MAX_WAITS = 10_000;
+    private static final int MAX_WATCHES = 8; // in flight for one queue
+
+    /** Waits that need other members do not share a queue: a silent member stalls only those that need it. */
+    private record Goal(Origin origin, int members) {}
+
+    private record Wait(long id, Goal goal, long version, int viewChanges) implements Comparable<Wait> {
+        @Override
+        public int compareTo(Wait other) {
+            return version == other.version ? Long.compare(id, other.id) : Long.compare(version, other.version);
+        }
+    }
+
+    private static final class WaitQueue {
+        final TreeSet<Wait> waits = new TreeSet<>();
+        final TreeMap<Long, Watches.Watch> watches = new TreeMap<>(); // by version
+        long progressNanos;
+
+        WaitQueue(long nowNanos) {
+            progressNanos = nowNanos;
+        }
+    }
+
+    private final ReplicaContext context;
+    private final AckedVersions acked;
+    private final Watches watches;
+    private final WriteSpreader spreader;
+    private final BiConsumer<Long, Object> completer;
+    private final Map<Goal, WaitQueue> queues = new LinkedHashMap<>();
+    private final Timers<Wait> timeouts = new Timers<>();
+    private int viewChanges;
+
+    /** @param completer completes a command by its id */
+    ReplicationWaits(
+            ReplicaContext context,
+            AckedVersions acked,
+            Watches watches,
+            WriteSpreader spreader,
+            BiConsumer<Long, Object> completer) {
+        this.context = context;
+        this.acked = acked;
+        this.watches = watches;
+        this.spreader = spreader;
+        this.completer = completer;
+    }
+
+    void add(long id, StateCommand.AwaitReplication command) {
+        Origin origin = context.originFor(command.key());
+        long lastVersion = context.store.visibleVersion(origin);
+        // The writes of an earlier generation were renumbered.
+        long version = command.version() == 0 || command.runId() != origin.runId() ? lastVersion : command.version();
+        int members = command.members();
+        if (version > lastVersion) throw new IllegalArgumentException("unknown write: version " + version);
+        if (members < -1) throw new IllegalArgumentException("members must be at least -1: " + members);
+        if (members > context.view.size())
+            throw new CommandRejectedException(
+                    RejectionReason.UNAVAILABLE,
+                    "cannot wait for " + members + " replicas: only " + context.view.size() + " members are live");
+        if (timeouts.size() >= MAX_WAITS)
+            throw new CommandRejectedException(
+                    RejectionReason.OVERLOADED, "too many pending replication waits: the limit is " + MAX_WAITS);
+        add(
+                new Wait(id, new Goal(origin, members), version, viewChanges),
+                context.nowNanos + Math.clamp(command.timeoutNanos(), 0, Long.MAX_VALUE / 4));
+    }
+
+    private void add(Wait wait, long deadlineNanos) {
+        queues.computeIfAbsent(wait.goal, goal -> new WaitQueue(context.nowNanos))
+                .waits
+                .add(wait);
+        timeouts.set(wait, deadlineNanos);
+    }
+
+    void onViewChanged() {
+        viewChanges++;
+    }
+
+    /** Moves the waits to this node's new origins, under which it has renumbered its writes. */
+    void onNewOrigins() {
+        List<WaitQueue> old = List.copyOf(queues.values());
+        queues.clear();
+        for (WaitQueue queue : old) {
+            queue.watches.values().forEach(watches::cancel);
+            for (Wait wait : queue.waits) {
+                Origin origin = wait.goal.origin.shared() ? context.sharedOrigin : context.nodeStateOrigin;
+                add(
+                        new Wait(
+                                wait.id,
+                                new Goal(origin, wait.goal.members),
+                                context.store.visibleVersion(origin),
+                                viewChanges),
+                        timeouts.deadlineNanos(wait));
+                timeouts.cancel(wait);
+            }
+        }
+    }
+
+    long nextDeadlineNanos() {
+        return timeouts.nextDeadlineNanos();
+    }
+
+    /**
+     * Ends the waits that are satisfied or overdue.
+     *
+     * @param mayAsk whether to start watches. Only a tick does, so that the waits of one pass of the event loop share one
+     */
+    void update(boolean mayAsk) {
+        if (queues.isEmpty()) return;
+        queues.forEach(this::completeSatisfied);
+        for (Wait wait; (wait = timeouts.pollDue(context.nowNanos)) != null; ) {
+            Objects.requireNonNull(queues.get(wait.goal)).waits.remove(wait);
+            completer.accept(wait.id, describe(wait));
+        }
+        queues.forEach((goal, queue) -> updateWatches(goal, queue, mayAsk));
+        queues.values().removeIf(queue -> queue.waits.isEmpty());
+    }
+
+    private void completeSatisfied(Goal goal, WaitQueue queue) {
+        while (!queue.waits.isEmpty()) {
+            int replicas =
+                    acked.membersWith(goal.origin, queue.waits.first().version).cardinality();
+            if (replicas < requiredReplicas(goal)) return;
+            Wait wait = queue.waits.removeFirst();
+            timeouts.cancel(wait);
+            queue.progressNanos = context.nowNanos;
+            completer.accept(
+                    wait.id, new ReplicationProgress(context.view.names(), replicas, wait.viewChanges != viewChanges));
+        }
+    }
+
+    private void updateWatches(Goal goal, WaitQueue queue, boolean mayAsk) {
+        long lowest = queue.waits.isEmpty() ? Long.MAX_VALUE : queue.waits.first().version;
+        while (!queue.watches.isEmpty() && queue.watches.firstKey() < lowest)
+            watches.cancel(queue.watches.pollFirstEntry().getValue());
+        if (queue.waits.isEmpty()) return;
+        queue.watches.values().removeIf(watch -> !watches.isRunning(watch));
+        long intervalNanos = context.settings.intervalNanos();
+        context.schedule(
+                ReplicaContext.Timer.WATCH, context.nowNanos + intervalNanos); // no input announces a cold start
+        long highest = queue.waits.last().version;
+        if (queue.watches.size() >= MAX_WATCHES
+                || queue.watches.ceilingKey(highest) != null
+                || context.view.isFull(acked.membersWith(goal.origin, highest))) return;
+        boolean pullsSuffice = spreader.pullingFollowers(goal.origin) + 1 >= requiredReplicas(goal);
+        long dueNanos = pullsSuffice ? queue.progressNanos + intervalNanos / 4 : context.nowNanos;
+        if (mayAsk && dueNanos <= context.nowNanos) queue.watches.put(highest, acked.ask(goal.origin, highest));
+        else context.schedule(ReplicaContext.Timer.WATCH, dueNanos);
+    }
+
+    /** Returns how many members must have the write; {@link Integer#MAX_VALUE} while the cluster's size is unknown. */
+    private int requiredReplicas(Goal goal) {
+        if (goal.members > 0) return goal.members;
+        if (goal.members == 0) return context.isJoining ? Integer.MAX_VALUE : context.members.quorum();
+        if (context.isJoining && !context.isColdStart) return Integer.MAX_VALUE;
+        return Math.max(context.members.minLive(), context.view.size());
+    }
+
+    private TimedOut describe(Wait wait) {
+        int required = requiredReplicas(wait.goal);
+        if (required == Integer.MAX_VALUE) return new TimedOut("no seed has responded yet", List.of());
+        BitSet acks = acked.membersWith(wait.goal.origin, wait.version);
+        List<String> names = context.view.names();
+        List<String> missing = new ArrayList<>();
+        for (int i = acks.nextClearBit(0); i < names.size(); i = acks.nextClearBit(i + 1)) missing.add(names.get(i));
+        String reason = acks.cardinality() + " of the " + required + " required members have the write";
+        if (required <= names.size()) return new TimedOut(reason, missing);
+        missing.addAll(context.members.unreachable());
+        return new TimedOut(
+                reason + ", and only " + names.size() + " are live; failed members may be in another partition, and"
+                        + " count until they are reaped or removed with forceLeave",
+                missing);
+    }
+}

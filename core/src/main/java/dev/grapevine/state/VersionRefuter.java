@@ -1,0 +1,38 @@
+package dev.grapevine.state;
+
+/** Refutes claims of versions that this node never wrote, because of which all nodes would ignore its next writes. */
+final class VersionRefuter {
+    private static final long MAX_REFUTED_VERSION = 1L << 56; // leaves ample room below MAX_VERSION
+    private static final long MAX_BACKOFF_NANOS = 60_000_000_000L;
+
+    private final ReplicaContext context;
+    private final Runnable newGeneration;
+    private long refutedNanos = Long.MIN_VALUE / 2;
+    private long backoffNanos;
+
+    VersionRefuter(ReplicaContext context, Runnable newGeneration) {
+        this.context = context;
+        this.newGeneration = newGeneration;
+    }
+
+    /** Returns whether the version is forged. If so, renumbers this node's values above it, with backoff. */
+    boolean refuteIfForged(long origin, long version) {
+        if (!context.isLocalOrigin(origin)) return false;
+        Origin localOrigin = origin == context.nodeStateOrigin.hash() ? context.nodeStateOrigin : context.sharedOrigin;
+        OriginLog log = context.store.logs.get(localOrigin);
+        if (version <= (log == null ? 0 : log.maxVersion)) return false;
+        long elapsedNanos = context.nowNanos - refutedNanos;
+        if (elapsedNanos < backoffNanos) return true;
+        long intervalNanos = context.settings.intervalNanos();
+        boolean repeated = elapsedNanos < 8 * Math.max(backoffNanos, intervalNanos);
+        backoffNanos = repeated ? Math.min(MAX_BACKOFF_NANOS, 2 * backoffNanos + intervalNanos) : 0;
+        refutedNanos = context.nowNanos;
+        if (version > MAX_REFUTED_VERSION) {
+            newGeneration.run(); // too few versions are left above it
+        } else {
+            context.store.renumber(localOrigin, version);
+            context.onLocalWrite(localOrigin);
+        }
+        return true;
+    }
+}

@@ -1,0 +1,234 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.internal.Timers;
+import dev.grapevine.state.StateMessage.OriginVersion;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Learns which members have some versions, by an echo algorithm (Chang, 1982).
+ *
+ * <p>A <em>watch</em> travels down a tree, and the members' acks are aggregated on the way back, so no node handles N messages.
+ * A member acks once it has the versions; that stays true while its process runs. The owner retries with a new, random tree
+ * of the members that are still missing.
+ */
+final class Watches {
+    private static final int FANOUT = 8;
+    private static final int MAX_RELAYED = 1024;
+    private static final int MAX_RETRY_INTERVALS = 10;
+    private static final int RETRIES_WITHOUT_BACKOFF = 8;
+    private static final long RELAY_TTL_NANOS = 60_000_000_000L;
+
+    /** A watch that this node has started. */
+    static final class Watch {
+        final long id;
+        final List<OriginVersion> target;
+        final long agreement;
+        private final Consumer<BitSet> onAcks;
+        private BitSet acks = new BitSet();
+        private long startedNanos;
+        private int retries;
+
+        private Watch(long id, List<OriginVersion> target, long agreement, Consumer<BitSet> onAcks) {
+            this.id = id;
+            this.target = target;
+            this.agreement = agreement;
+            this.onAcks = onAcks;
+        }
+    }
+
+    /** Another node's watch, for which this node or its subtree has not acked yet. */
+    private record Relayed(Address parent, StateMessage.Watch request, BitSet missing, BitSet acks, long untilNanos) {}
+
+    private final ReplicaContext context;
+    private final Outbox outbox;
+    private final long intervalNanos;
+    private final Map<Long, Watch> own = new LinkedHashMap<>();
+    private final LinkedHashMap<Long, Relayed> relayed = new LinkedHashMap<>(); // oldest first
+    private final Timers<Long> timers = new Timers<>(); // a retry of an own watch, or a partial reply to a relayed one
+    private long meanCompletionNanos;
+
+    Watches(ReplicaContext context, Outbox outbox) {
+        this.context = context;
+        this.outbox = outbox;
+        intervalNanos = context.settings.intervalNanos();
+    }
+
+    // ---- the owner ----
+
+    /**
+     * Starts a watch for versions that this node has. It ends when all live members have acked.
+     *
+     * @param known members that need not be asked
+     * @param onAcks gets all acks so far, whenever there are more; never during this call
+     */
+    Watch start(VersionVector target, long agreement, BitSet known, Consumer<BitSet> onAcks) {
+        List<OriginVersion> versions = new ArrayList<>(target.size());
+        for (int i = 0; i < target.size(); i++)
+            versions.add(new OriginVersion(target.origin(i).hash(), target.version(i), 0));
+        Watch watch = new Watch(context.random.nextLong(), versions, agreement, onAcks);
+        watch.acks.or(known);
+        watch.startedNanos = context.nowNanos;
+        own.put(watch.id, watch);
+        // Give the tree time, more so when latency is high: retries would add load to a busy network.
+        ask(watch, Math.max(intervalNanos, 2 * meanCompletionNanos));
+        return watch;
+    }
+
+    boolean isRunning(@Nullable Watch watch) {
+        return watch != null && own.containsKey(watch.id);
+    }
+
+    void cancel(@Nullable Watch watch) {
+        if (watch != null && own.remove(watch.id) != null) timers.cancel(watch.id);
+    }
+
+    private void ask(Watch watch, long timeoutNanos) {
+        LiveView view = context.view;
+        watch.acks.set(view.selfIndex());
+        BitSet missing = (BitSet) watch.acks.clone();
+        missing.flip(0, view.size());
+        var request = new StateMessage.Watch(
+                watch.id, view.hash(), watch.target, watch.agreement, new byte[0], false, watch.retries > 0);
+        split(request, missing, (child, part) -> outbox.sendBulk(child, part, false));
+        timers.set(
+                watch.id,
+                context.nowNanos
+                        + (missing.isEmpty() ? 1 : Math.min(timeoutNanos, MAX_RETRY_INTERVALS * intervalNanos)));
+    }
+
+    private void onAcks(Watch watch, BitSet acks) {
+        watch.acks.or(acks);
+        if (context.view.isFull(watch.acks)) {
+            cancel(watch);
+            long tookNanos = Math.min(context.nowNanos - watch.startedNanos, MAX_RETRY_INTERVALS * intervalNanos);
+            meanCompletionNanos += (tookNanos - meanCompletionNanos) / 4;
+        }
+        watch.onAcks.accept(watch.acks);
+    }
+
+    // ---- the tree ----
+
+    /** Divides the members other than this node into branches, and passes on a request for one member of each. */
+    private void split(StateMessage.Watch request, BitSet members, BiConsumer<Address, StateMessage> sender) {
+        LiveView view = context.view;
+        int[] others = view.othersIn(members);
+        for (int branch = 1, first = 0; branch <= FANOUT; branch++) {
+            int end = others.length * branch / FANOUT;
+            if (end == first) continue;
+            BitSet bits = new BitSet();
+            for (int i = first; i < end; i++) bits.set(others[i]);
+            sender.accept(
+                    view.address(others[request.isRetry() ? context.random.nextInt(first, end) : first]),
+                    new StateMessage.Watch(
+                            request.id(),
+                            request.view(),
+                            request.target(),
+                            request.agreement(),
+                            bits.toByteArray(),
+                            false,
+                            request.isRetry()));
+            first = end;
+        }
+    }
+
+    /** @param agrees whether this node shares an {@link StateMessage.Watch#agreement} */
+    void onMessage(Address from, StateMessage.Watch message, LongPredicate agrees) {
+        BitSet bits = BitSet.valueOf(message.bits());
+        if (message.view() != context.view.hash() || bits.length() > context.view.size())
+            return; // the bits belong to another view
+        Watch watch = own.get(message.id());
+        Relayed known = relayed.get(message.id());
+        if (message.reply()) {
+            if (watch != null) onAcks(watch, bits);
+            else if (known != null) onAcks(known, bits);
+        } else if (watch == null) {
+            Relayed next = new Relayed(
+                    from, message, bits, known == null ? new BitSet() : known.acks, context.nowNanos + RELAY_TTL_NANOS);
+            relayed.putLast(message.id(), next);
+            if (hasReached(message) && (message.agreement() == 0 || agrees.test(message.agreement())))
+                next.acks.set(context.view.selfIndex());
+            onAcks(next, next.acks);
+            // Within the budget, because a forged packet causes one packet per member.
+            if (!next.missing.isEmpty() && outbox.gossipBudget.available(context.nowNanos) > 0)
+                split(message, next.missing, outbox::send);
+        }
+    }
+
+    private boolean hasReached(StateMessage.Watch request) {
+        for (OriginVersion version : request.target()) {
+            OriginLog log = context.store.logs.get(version.origin());
+            if (log == null || log.complete < version.version()) return false;
+        }
+        return true;
+    }
+
+    /** Replies at once for a whole subtree, and otherwise soon, so that a silent member does not hide the others. */
+    private void onAcks(Relayed watch, BitSet acks) {
+        long id = watch.request.id();
+        watch.acks.or(acks);
+        watch.missing.andNot(acks);
+        if (watch.missing.isEmpty()) {
+            relayed.remove(id);
+            timers.cancel(id);
+            reply(watch);
+        } else if (!acks.isEmpty() && !timers.isSet(id)) timers.set(id, context.nowNanos + intervalNanos / 2);
+    }
+
+    private void reply(Relayed watch) {
+        outbox.sendBulk(
+                watch.parent,
+                new StateMessage.Watch(
+                        watch.request.id(), watch.request.view(), List.of(), 0, watch.acks.toByteArray(), true, false),
+                false);
+    }
+
+    /** Acks the watches whose versions have arrived. An agreement is costly to check, and waits for a retry. */
+    void onAdvanced() {
+        if (relayed.isEmpty()) return;
+        BitSet self = new BitSet();
+        self.set(context.view.selfIndex());
+        for (Relayed watch : List.copyOf(relayed.values()))
+            if (watch.missing.intersects(self) && watch.request.agreement() == 0 && hasReached(watch.request))
+                onAcks(watch, self);
+    }
+
+    // ---- time and members ----
+
+    long nextDeadlineNanos() {
+        return timers.nextDeadlineNanos();
+    }
+
+    void tick() {
+        while (relayed.size() > MAX_RELAYED
+                || !relayed.isEmpty() && relayed.firstEntry().getValue().untilNanos < context.nowNanos)
+            timers.cancel(relayed.pollFirstEntry().getKey());
+        for (Long id; (id = timers.pollDue(context.nowNanos)) != null; ) {
+            Relayed partial = relayed.get(id);
+            if (partial != null) reply(partial);
+            Watch watch = own.get(id);
+            if (watch == null) continue;
+            if (context.view.isFull(watch.acks)) onAcks(watch, watch.acks);
+            else ask(watch, intervalNanos << Math.clamp(++watch.retries - RETRIES_WITHOUT_BACKOFF, 0, 4));
+        }
+    }
+
+    /** Continues with the current view. An agreement ends, since it depends on the members. */
+    void onViewChanged(LiveView before) {
+        relayed.clear(); // their owners retry
+        own.values().removeIf(watch -> watch.agreement != 0);
+        for (Watch watch : own.values()) {
+            watch.acks = context.view.remap(before, watch.acks);
+            watch.retries = 0;
+            timers.set(watch.id, Math.min(timers.deadlineNanos(watch.id), context.nowNanos + intervalNanos / 4));
+        }
+    }
+}

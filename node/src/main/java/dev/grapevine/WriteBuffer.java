@@ -1,0 +1,138 @@
+package dev.grapevine;
+
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.state.StateCommand;
+import dev.grapevine.state.StateCommand.Update;
+import dev.grapevine.state.StateKey;
+import dev.grapevine.state.StateReplica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects writes to replicated state into batches, on the callers' threads. It never waits in order to batch: the first
+ * write wakes the event loop, and those that follow until the loop takes it share its command. Thread-safe.
+ *
+ * <p>A write to a CRDT needs no agreement. So within the machine's {@linkplain StateReplica#writeCredit credit} it is
+ * <em>accepted</em>: its future is complete at once, and reads find it here until it is applied. Any other write waits for
+ * the machine, which may delay or reject it.
+ */
+final class WriteBuffer {
+    private final Driver driver;
+    private final StateReplica machine;
+    private final ThreadLocal<Boolean> hasWaitingWrites = ThreadLocal.withInitial(() -> false);
+
+    // Written under this lock, as are the batches until they are taken.
+    private volatile List<AcceptedWrites> unapplied = List.of(); // oldest first
+    private volatile long waitingBytes;
+    private long acceptedBytes;
+    private @Nullable AcceptedWrites accepting;
+    private @Nullable WaitingWrites waiting; // not taken yet
+    private boolean isClosing;
+
+    WriteBuffer(Driver driver, StateReplica machine) {
+        this.driver = driver;
+        this.machine = machine;
+    }
+
+    /** Adds a valid update; {@code key} is what it coalesces by. */
+    CompletableFuture<WriteResult> add(StateKey key, Update update) {
+        driver.checkCaller();
+        long nowNanos = driver.machineNanos();
+        AcceptedWrites batch;
+        synchronized (this) {
+            batch = accept(key, update, nowNanos);
+            if (batch == null) return enqueue(update);
+        }
+        WriteResult result = new WriteResult(key, batch.lastWrites, driver);
+        return driver.acknowledge(result);
+    }
+
+    private @Nullable AcceptedWrites accept(StateKey key, Update update, long nowNanos) {
+        // A write with a causal context replaces only some values, and may exceed the limit of siblings.
+        boolean isBlind = !(update instanceof StateCommand.Write write && write.context() != null);
+        if (!isBlind || waiting != null || isClosing || driver.closed().isDone()) return null;
+        long room = machine.writeCredit() - acceptedBytes - waitingBytes;
+        if (accepting != null && add(accepting, key, update, nowNanos, room)) return accepting;
+        AcceptedWrites batch = new AcceptedWrites();
+        if (!add(batch, key, update, nowNanos, room)) return null;
+        accepting = batch;
+        List<AcceptedWrites> batches = new ArrayList<>(unapplied);
+        batches.add(batch);
+        unapplied = batches;
+        driver.submitFirst(() -> take(batch), outcome -> onApplied(batch, outcome));
+        return batch.lastWrites.isCompletedExceptionally() ? null : batch;
+    }
+
+    private boolean add(AcceptedWrites batch, StateKey key, Update update, long nowNanos, long room) {
+        long before = batch.bytes();
+        boolean isAdded = batch.add(key, update, nowNanos, room);
+        acceptedBytes += batch.bytes() - before;
+        return isAdded;
+    }
+
+    private StateCommand take(AcceptedWrites batch) {
+        synchronized (this) {
+            if (batch.equals(accepting)) accepting = null;
+        }
+        return batch.take();
+    }
+
+    private void onApplied(AcceptedWrites batch, Object outcome) {
+        synchronized (this) {
+            if (batch.equals(accepting)) accepting = null; // a closed driver has not taken it
+            List<AcceptedWrites> batches = new ArrayList<>(unapplied);
+            batches.remove(batch);
+            unapplied = batches;
+            acceptedBytes -= batch.bytes();
+        }
+        batch.onApplied(outcome);
+    }
+
+    private synchronized CompletableFuture<WriteResult> enqueue(Update update) {
+        if (waitingBytes + acceptedBytes >= machine.settings().writeQueueBytes())
+            return driver.failed(new RejectedException(
+                    RejectionReason.OVERLOADED, machine.settings().writeQueueFullMessage()));
+        accepting = null; // later writes must not overtake this one
+        hasWaitingWrites.set(true);
+        waitingBytes += update.queuedBytes();
+        if (waiting != null && waiting.hasRoomFor(update)) return waiting.add(update);
+        WaitingWrites batch = new WaitingWrites(driver);
+        waiting = batch;
+        CompletableFuture<WriteResult> result = batch.add(update);
+        driver.commandLazily(() -> take(batch)).whenComplete((outcome, error) -> {
+            synchronized (this) {
+                take(batch); // a closed driver has not
+                waitingBytes -= batch.bytes();
+            }
+            batch.complete(outcome, error);
+        });
+        return result;
+    }
+
+    private synchronized StateCommand take(WaitingWrites batch) {
+        if (batch.equals(waiting)) waiting = null;
+        return batch.command();
+    }
+
+    /** Leaves all further writes to the machine, which is about to drain or stop. */
+    synchronized void stopAccepting() {
+        isClosing = true;
+    }
+
+    // ---- reads, without the lock ----
+
+    /** Lets the event loop take the calling thread's waiting writes, so that it can read them without having waited for them. */
+    void awaitOwnWrites() {
+        if (waitingBytes == 0 || !hasWaitingWrites.get()) return;
+        hasWaitingWrites.set(false);
+        driver.read(() -> true);
+    }
+
+    /** Returns the batches that the store may lack, oldest first. Call this before reading the store. */
+    List<AcceptedWrites> unapplied() {
+        return unapplied;
+    }
+}
