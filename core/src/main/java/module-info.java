@@ -67,10 +67,6 @@ module dev.grapevine.core {
             dev.grapevine,
             dev.grapevine.testkit,
             dev.grapevine.sim;
-    exports dev.grapevine.transfer to
-            dev.grapevine,
-            dev.grapevine.testkit,
-            dev.grapevine.sim;
     exports dev.grapevine.transport.engine to
             dev.grapevine,
             dev.grapevine.testkit,

@@ -154,7 +154,7 @@ public final class NodeState<V> {
 
     /**
      * Adds a listener for changes on all nodes. Changes of one owner arrive in order; intermediate values may be skipped. A
-     * value above 1 KiB is reported once it has been transferred completely. One that cannot be decoded is skipped, and
+     * value that cannot be decoded is skipped, and
      * reported to {@link Grapevine#onDecodingFailure}.
      */
     public Subscription onChange(Consumer<? super Change<V>> listener) {

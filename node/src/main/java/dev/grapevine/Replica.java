@@ -1,9 +1,9 @@
 package dev.grapevine;
 
 import dev.grapevine.internal.CommandRejectedException;
-import dev.grapevine.recording.Entry;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.CounterState;
+import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Convergence;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.StateCommand;
+import dev.grapevine.state.StateKey;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,11 +69,12 @@ class ReplicatedStateIT {
         driver.setAccessible(true);
         Field replica = ReplicatedState.class.getDeclaredField("replica");
         replica.setAccessible(true);
-        WriteBatcher writes = ((Replica) replica.get(a.state())).writes(); // behind the check of the arguments
+        WriteBuffer writes = ((Replica) replica.get(a.state())).writes(); // behind the check of the arguments
         // On the event loop, so that it cannot take the batch in between.
         List<CompletableFuture<?>> results = ((Driver) driver.get(a)).read(() -> {
             CompletableFuture<WriteResult> first = map.put("k", "1");
-            CompletableFuture<WriteResult> invalid = writes.add(new StateCommand.Increment("c", Long.MIN_VALUE));
+            CompletableFuture<WriteResult> invalid =
+                    writes.add(StateKey.shared("cc", ""), new StateCommand.Increment("c", Long.MIN_VALUE));
             CompletableFuture<WriteResult> last = map.put("k", "2");
             return List.of(first.thenRun(last::join), invalid);
         });
@@ -265,9 +268,14 @@ class ReplicatedStateIT {
         replicate(a.state().nodeState(Codec.BYTES).put("model", large));
         assertThat(b.state().nodeState(Codec.BYTES).get("a", "model").orElseThrow())
                 .isEqualTo(large);
-        assertThatThrownBy(() -> a.state().nodeState(Codec.BYTES).put("model", new byte[(16 << 20) + 1]))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("the limit is 16777216");
+        assertThatThrownBy(() -> a.state()
+                        .nodeState(Codec.BYTES)
+                        .put("model", new byte[(4 << 20) + 1])
+                        .join())
+                .cause()
+                .isInstanceOfSatisfying(
+                        RejectedException.class, e -> assertThat(e.reason()).isEqualTo(RejectionReason.TOO_LARGE))
+                .hasMessageContaining("the limit is 4194304");
         assertThatThrownBy(() -> a.state().nodeState(Codec.STRING).put("x".repeat(256), "y"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("the limit is 255");

@@ -47,6 +47,18 @@ final class SiblingLimit {
         return new Entry(entry.context(), List.copyOf(kept));
     }
 
+    /**
+     * Returns whether a merge has removed the LWW winner of {@code side} without a later write, as happens when a delete is
+     * collected, while {@code side} may have dropped losers that {@code other} has not seen. A replica that gets those only
+     * now keeps them.
+     */
+    static boolean mayHaveLostAWinner(Entry side, Entry other, Entry merged) {
+        return !side.isTombstone()
+                && (merged.isTombstone()
+                        || merged.latest().timestamp() < side.latest().timestamp())
+                && !merged.context().equals(other.context());
+    }
+
     /** Returns, once, whether a sibling that was dropped here would fit now. A replica that gets it only now keeps it. */
     boolean hasRoomAgain(StateKey key, Entry entry) {
         Long smallest = smallestDroppedBytes.get(key);

@@ -369,8 +369,11 @@ public final class StateStore {
     private void replace(StateKey key, Entry before, Entry remote, Entry after) {
         if (key.isShared() && after.droppedUncoveredSibling(before, remote))
             deletesToRepeat.add(key); // node state has a single writer
-        if (siblingLimit.hasRoomAgain(key, after) && !after.context().equals(remote.context()))
-            deletesToRepeat.add(key);
+        boolean dependsOnOrder = Namespaces.isLww(key)
+                ? SiblingLimit.mayHaveLostAWinner(before, remote, after)
+                        || SiblingLimit.mayHaveLostAWinner(remote, before, after)
+                : siblingLimit.hasRoomAgain(key, after) && !after.context().equals(remote.context());
+        if (dependsOnOrder) deletesToRepeat.add(key);
         replace(key, before, after);
     }
 

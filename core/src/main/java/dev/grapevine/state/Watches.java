@@ -24,7 +24,7 @@ final class Watches {
     private static final int FANOUT = 8;
     private static final int MAX_RELAYED = 1024;
     private static final int MAX_RETRY_INTERVALS = 10;
-    private static final int RETRIES_WITHOUT_BACKOFF = 8;
+    private static final int RETRIES_WITHOUT_BACKOFF = 2;
     private static final long RELAY_TTL_NANOS = 60_000_000_000L;
 
     /** A watch that this node has started. */
@@ -36,6 +36,7 @@ final class Watches {
         private BitSet acks = new BitSet();
         private long startedNanos;
         private int retries;
+        private boolean hasReply;
 
         private Watch(long id, List<OriginVersion> target, long agreement, Consumer<BitSet> onAcks) {
             this.id = id;
@@ -54,7 +55,7 @@ final class Watches {
     private final Map<Long, Watch> own = new LinkedHashMap<>();
     private final LinkedHashMap<Long, Relayed> relayed = new LinkedHashMap<>(); // oldest first
     private final Timers<Long> timers = new Timers<>(); // a retry of an own watch, or a partial reply to a relayed one
-    private long meanCompletionNanos;
+    private long roundTripNanos; // a moving average of the time until the first reply
 
     Watches(ReplicaContext context, Outbox outbox) {
         this.context = context;
@@ -78,8 +79,7 @@ final class Watches {
         watch.acks.or(known);
         watch.startedNanos = context.nowNanos;
         own.put(watch.id, watch);
-        // Give the tree time, more so when latency is high: retries would add load to a busy network.
-        ask(watch, Math.max(intervalNanos, 2 * meanCompletionNanos));
+        ask(watch);
         return watch;
     }
 
@@ -91,7 +91,10 @@ final class Watches {
         if (watch != null && own.remove(watch.id) != null) timers.cancel(watch.id);
     }
 
-    private void ask(Watch watch, long timeoutNanos) {
+    private void ask(Watch watch) {
+        // Give the tree time, more so when latency is high: retries would add load to a busy network.
+        long timeoutNanos = Math.max(
+                4 * roundTripNanos, intervalNanos << Math.clamp(watch.retries - RETRIES_WITHOUT_BACKOFF, 0, 4));
         LiveView view = context.view;
         watch.acks.set(view.selfIndex());
         BitSet missing = (BitSet) watch.acks.clone();
@@ -107,11 +110,10 @@ final class Watches {
 
     private void onAcks(Watch watch, BitSet acks) {
         watch.acks.or(acks);
-        if (context.view.isFull(watch.acks)) {
-            cancel(watch);
-            long tookNanos = Math.min(context.nowNanos - watch.startedNanos, MAX_RETRY_INTERVALS * intervalNanos);
-            meanCompletionNanos += (tookNanos - meanCompletionNanos) / 4;
-        }
+        if (context.view.isFull(watch.acks)) cancel(watch);
+        long tookNanos = Math.min(context.nowNanos - watch.startedNanos, MAX_RETRY_INTERVALS * intervalNanos);
+        if (!watch.hasReply) roundTripNanos += (tookNanos - roundTripNanos) / 4;
+        watch.hasReply = true;
         watch.onAcks.accept(watch.acks);
     }
 
@@ -216,8 +218,9 @@ final class Watches {
             if (partial != null) reply(partial);
             Watch watch = own.get(id);
             if (watch == null) continue;
+            watch.retries++;
             if (context.view.isFull(watch.acks)) onAcks(watch, watch.acks);
-            else ask(watch, intervalNanos << Math.clamp(++watch.retries - RETRIES_WITHOUT_BACKOFF, 0, 4));
+            else ask(watch);
         }
     }
 

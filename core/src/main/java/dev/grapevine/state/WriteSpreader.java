@@ -25,38 +25,36 @@ final class WriteSpreader {
     private final Outbox outbox;
     private final Followers followers;
     private final StateStore store;
-    private final ByteBudget trickle;
-    private final Map<Origin, Long> spreadVersions = new HashMap<>(); // of this node's origins; never iterated
-    private long batchBytes;
+    private final Map<Long, Writer> writers = new HashMap<>(); // by the hash of a local origin; never iterated
 
-    private final long[] streamsUntilNanos = {Long.MIN_VALUE, Long.MIN_VALUE}; // of node state and of shared entries
+    /** The writes of one origin. A flood of shared writes does not delay node state. */
+    private final class Writer {
+        final ByteBudget trickle = new ByteBudget(TRICKLE_BYTES_PER_SECOND, context.settings.intervalNanos());
+        long spreadVersion; // the last one that was broadcast or offered
+        long batchBytes;
+        long streamsUntilNanos = Long.MIN_VALUE;
+    }
 
     WriteSpreader(ReplicaContext context, Outbox outbox, Followers followers) {
         this.context = context;
         this.outbox = outbox;
         this.followers = followers;
         store = context.store;
-        trickle = new ByteBudget(TRICKLE_BYTES_PER_SECOND, context.settings.intervalNanos());
+    }
+
+    private Writer writer(long origin) {
+        return writers.computeIfAbsent(origin, absent -> new Writer());
     }
 
     /** Adds a write to the batch; {@code bytes} is about its size in a delta. */
     void onWrite(Origin origin, long version, int bytes) {
-        batchBytes += bytes;
+        writer(origin.hash()).batchBytes += bytes;
         followers.onWrite(origin, version, bytes);
     }
 
     /** Returns whether this node's writes of that origin are a stream at present. */
     boolean isStreaming(long origin) {
-        return context.isLocalOrigin(origin) && context.nowNanos < streamsUntilNanos[index(origin)];
-    }
-
-    /** Returns the last version of a local origin that was broadcast or offered. */
-    private long spreadVersion(OriginLog log) {
-        return spreadVersions.getOrDefault(log.origin, 0L);
-    }
-
-    private int index(long origin) {
-        return origin == context.sharedOrigin.hash() ? 1 : 0;
+        return context.isLocalOrigin(origin) && context.nowNanos < writer(origin).streamsUntilNanos;
     }
 
     /**
@@ -65,17 +63,17 @@ final class WriteSpreader {
      * @return whether they were broadcast
      */
     boolean spread() {
-        boolean isTrickle = trickle.available(context.nowNanos) > 0;
-        if (isTrickle) trickle.spend(Math.min(batchBytes, (long) trickle.capacity()));
-
-        batchBytes = 0;
 
         boolean wasBroadcast = true;
         for (Origin origin : List.of(context.nodeStateOrigin, context.sharedOrigin)) {
             OriginLog log = store.logs.get(origin);
-            if (log == null || log.maxVersion == spreadVersion(log)) continue;
+            Writer writer = writer(origin.hash());
+            if (log == null || log.maxVersion == writer.spreadVersion) continue;
+            boolean isTrickle = writer.trickle.available(context.nowNanos) > 0;
+            if (isTrickle) writer.trickle.spend(Math.min(writer.batchBytes, (long) writer.trickle.capacity()));
+            writer.batchBytes = 0;
             wasBroadcast &= !context.members.livePeers().isEmpty() && spread(log, isTrickle);
-            spreadVersions.put(origin, log.maxVersion);
+            writer.spreadVersion = log.maxVersion;
         }
         return wasBroadcast;
     }
@@ -86,11 +84,12 @@ final class WriteSpreader {
         if (isTrickle) {
             if (wasStreaming) return false;
             DeltaPacker packer = new DeltaPacker(store, outbox.datagramBytes - BROADCAST_HEADER_BYTES, true);
-            if (packer.packSmall(List.of(new Backlog(log, spreadVersion(log))))) return broadcast(packer.finish(0));
+            if (packer.packSmall(List.of(new Backlog(log, writer(origin).spreadVersion))))
+                return broadcast(packer.finish(0));
         }
-        streamsUntilNanos[index(origin)] = context.nowNanos + context.settings.intervalNanos();
+        writer(origin).streamsUntilNanos = context.nowNanos + context.settings.intervalNanos();
         if (wasStreaming) return false;
-        for (Address peer : followers.onStreamStart(origin, spreadVersion(log), () -> samplePeers(null)))
+        for (Address peer : followers.onStreamStart(origin, writer(origin).spreadVersion, () -> samplePeers(null)))
             outbox.send(peer, new Offer(List.of(OriginVersion.of(log)), true), true);
         return false;
     }

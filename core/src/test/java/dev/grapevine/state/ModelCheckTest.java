@@ -278,6 +278,7 @@ class ModelCheckTest {
                     if (a == b) continue;
                     send(world.stores[a], world.stores[b], true);
                     if (mayHaveGap(world.stores[b])) reconcile(world.stores[a], world.stores[b]);
+                    world.stores[b].repeatDeletes(origin(b)); // as a replica does after each input
                 }
         assertNoResurrection(world);
         for (StateStore store : world.stores)

@@ -24,7 +24,7 @@ class ReconciliationCostTest {
     }
 
     private static KeyedEntry saved(StateKey key, Entry entry) {
-        return new KeyedEntry(key, entry, entry);
+        return new KeyedEntry(key, entry);
     }
 
     /**
@@ -71,7 +71,7 @@ class ReconciliationCostTest {
         long bytes = 0;
         for (var entry : store.entries().entrySet())
             bytes += StorageCodec.key(entry.getKey()).length
-                    + StorageCodec.value(new KeyedEntry(entry.getKey(), entry.getValue(), Entry.ABSENT)).length
+                    + StorageCodec.value(new KeyedEntry(entry.getKey(), entry.getValue())).length
                     - 8; // minus the record's origin table
         return bytes;
     }

@@ -47,4 +47,23 @@ class SilentMemberTest {
         cluster.runFor(10 * SECOND);
         assertThat(cluster.completedWaits).hasSize(WRITES);
     }
+
+    @Test
+    void aQuorumIsFoundAlthoughTheRootOfEveryBranchIsSilent() {
+        StateCluster large = new StateCluster(81, StateCluster.settings(INTERVAL), 1);
+        for (int root = 1; root < 81; root += 10) large.up[root] = false;
+        large.put(0, StateKey.shared("m", "k"), new byte[1]);
+        large.awaitReplication(0, large.updates.getLast(), 0);
+        large.runFor(5 * INTERVAL);
+        assertThat(large.completedWaits).hasSize(1);
+    }
+
+    @Test
+    void pullsAcknowledgeAStreamWithoutAnyWatch() {
+        cluster.put(0, StateKey.shared("m", "large"), new byte[100_000]);
+        cluster.onSend = message -> assertThat(message).isNotInstanceOf(StateMessage.Watch.class);
+        writeAndAwait(2);
+        cluster.runFor(INTERVAL);
+        assertThat(cluster.completedWaits).hasSize(WRITES);
+    }
 }

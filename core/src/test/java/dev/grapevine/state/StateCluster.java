@@ -405,7 +405,8 @@ final class StateCluster {
                 + changed.after().context().origin(0);
         long version = changed.after().context().version(0);
         Long before = lastPublishedVersions.put(stream, version);
-        if (before != null && before >= version)
+        if (before != null
+                && (before > version || before == version && !changed.after().hasExpired()))
             throw new AssertionError(stream + " " + version + " after " + before + ": " + changed);
     }
 

@@ -37,7 +37,7 @@ class StateMessageFuzzTest {
     private static List<KeyedEntry> entries(StateMessage message) {
         return switch (message) {
             case StateMessage.Entries entries -> entries.items();
-            case StateMessage.Located located -> located.previous();
+
             case StateMessage.Delta delta ->
                 delta.segments().stream()
                         .flatMap(segment -> segment.items().stream())

@@ -15,12 +15,12 @@ class StorageCodecFuzzTest {
         try {
             switch (key[0]) {
                 case StorageCodec.ENTRY ->
-                    StorageCodec.entry(key, value, new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT, Entry.ABSENT));
+                    StorageCodec.entry(key, value, new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT));
                 case StorageCodec.NODE_STATE, StorageCodec.EXPIRING_NODE_STATE -> {
                     StorageCodec.nodeStateName(key);
                     StorageCodec.nodeState(key[0], value);
                 }
-                case StorageCodec.CONTENT -> StorageCodec.content(key);
+                case StorageCodec.CONTENT -> new LegacyValues().convert(key, value);
                 default -> {
                     StorageCodec.origin(key);
                     StorageCodec.progress(value);

@@ -37,8 +37,7 @@ class StorageCodecTest {
                 saved(StateKey.shared("lx", ""), new Entry(VersionVector.of(A, 6), List.of(delete))),
                 saved(
                         StateKey.shared("sx", "gone"),
-                        new Entry(VersionVector.of(A, 6).with(B, 1), List.of())),
-                saved(StateKey.shared("mx", "large"), Entry.ofSingleWrite(large)));
+                        new Entry(VersionVector.of(A, 6).with(B, 1), List.of())));
     }
 
     private static KeyedEntry saved(StateKey key, Entry entry) {

@@ -379,9 +379,10 @@ public final class EventLoop implements AutoCloseable {
         if (!ready.isEmpty()) socketsHaveMore = true;
     }
 
-    /** Runs submitted tasks until the deadline. */
+    /** Runs the tasks that were submitted so far, until the deadline. A thread that keeps submitting must not starve the sockets. */
     private void runTasks(long untilNanos) {
-        for (Runnable task; !inbox.isEmpty() && nowNanos() < untilNanos && (task = inbox.poll()) != null; ) task.run();
+        int count = inbox.size();
+        for (Runnable task; count-- > 0 && nowNanos() < untilNanos && (task = inbox.poll()) != null; ) task.run();
     }
 
     /**

@@ -139,7 +139,6 @@ class ErrorRuleTest {
                     255,
                     size -> node -> node.state().nodeState(Codec.BYTES).onKeyChange(text(size), change -> {})),
             new Limit("removed key", 255, size -> node -> map(node).remove(text(size))),
-            new Limit("map value", 16 * MIB, size -> node -> map(node).put("k", new byte[size])),
             new Limit("putAll key", 255, size -> node -> map(node).putAll(sorted("a", text(size)))),
             new Limit(
                     "multi-value key",

@@ -247,7 +247,7 @@ class ExpiryTest {
         cluster.awaitJoined();
         for (int writer : new int[] {1, 0, 2}) {
             for (int i = 0; i < 3; i++) {
-                String value = "x".repeat((4 << 20) + i);
+                String value = "x".repeat((4 << 20) - i);
                 cluster.await(cluster.await(map(writer).put(writer + "/" + i, value, TTL))
                         .replicatedToAll());
             }

@@ -77,6 +77,7 @@ class ReadinessTest {
                 .join()
                 .replicatedToAll()
                 .join();
+        for (int i = 0; i < 2; i++) cluster.simulation().bandwidth(cluster.host(i), 1 << 20);
         Grapevine newcomer = cluster.add();
         CompletableFuture<Integer> ready = keysWhenReady(newcomer);
         while (newcomer.liveMembers() == 1) cluster.runFor(Duration.ofNanos(100_000));
@@ -166,8 +167,9 @@ class ReadinessTest {
         cluster.node(0)
                 .state()
                 .lwwMap("m", Codec.BYTES)
-                .put("k", new byte[5_000_000])
+                .put("k", new byte[4_000_000])
                 .join();
+        cluster.simulation().bandwidth(cluster.host(0), 1 << 20);
         CompletableFuture<Integer> ready = keysWhenReady(cluster.add());
         cluster.runFor(Duration.ofMillis(500));
         cluster.crash(0);

@@ -70,13 +70,14 @@ class ReplicationWaitTest {
     @GrapevineTest(nodes = 3, seeds = 2)
     void aSlowMemberIsNamedAndBlocksOnlyTheWaitsThatNeedIt(SimulatedCluster cluster) {
         SlowState.limit(cluster);
-        cluster.node(0)
-                .state()
-                .lwwMap("m", Codec.BYTES)
-                .put("large", new byte[15_000_000])
-                .join()
-                .replicatedToAll(Duration.ofMinutes(2))
-                .join();
+        for (int i = 0; i < 15; i++)
+            cluster.node(0)
+                    .state()
+                    .lwwMap("m", Codec.BYTES)
+                    .put("large" + i, new byte[1_000_000])
+                    .join()
+                    .replicatedToAll(Duration.ofMinutes(2))
+                    .join();
         cluster.add().awaitMembers(4);
         cluster.awaitJoined();
         assertTimesOut(write(cluster).replicatedToAll(Duration.ofSeconds(2)), "node-3");
@@ -102,16 +103,17 @@ class ReplicationWaitTest {
     @GrapevineTest(nodes = 2, seeds = 2)
     void convergenceDoesNotCountANewMemberThatLacksOlderWrites(SimulatedCluster cluster) {
         SlowState.limit(cluster);
-        cluster.node(0)
-                .state()
-                .lwwMap("m", Codec.BYTES)
-                .put("k", new byte[5_000_000])
-                .join()
-                .replicatedToAll()
-                .join();
+        for (int i = 0; i < 10; i++)
+            cluster.node(0)
+                    .state()
+                    .lwwMap("m", Codec.BYTES)
+                    .put("k" + i, new byte[500_000])
+                    .join()
+                    .replicatedToAll()
+                    .join();
         Grapevine newcomer = cluster.add();
         cluster.runFor(Duration.ofSeconds(1));
-        assertThat(newcomer.state().lwwMap("m", Codec.BYTES).keys()).isEmpty();
+        assertThat(newcomer.state().lwwMap("m", Codec.BYTES).keys()).hasSizeLessThan(10);
         assertThat(cluster.node(0).state().status().convergence().upToDate()).isLessThan(3);
         cluster.eventually(
                 "all have it",

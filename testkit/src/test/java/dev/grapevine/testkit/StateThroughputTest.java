@@ -157,7 +157,6 @@ class StateThroughputTest {
         }
     }
 
-    /** A chunk then blocks the link for so long that its sender is declared failed now and then. */
     @GrapevineTest(nodes = 2, seeds = 2)
     void aLargeValueCrossesAVerySlowLink(SimulatedCluster cluster) {
         settle(cluster);
@@ -166,7 +165,7 @@ class StateThroughputTest {
         cluster.eventually("it has arrived", ofSeconds(300), () -> size(cluster.node(1)) == 1);
     }
 
-    /** With two chunks in flight, these seeds end in long quarantines. */
+    /** These seeds end in long quarantines if the transfer delays probes. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {75, 202, 3188138707825158638L})
     void aVerySlowLinkIsNotMistakenForALongOne(long seed) {
@@ -219,5 +218,32 @@ class StateThroughputTest {
         return cluster.nodes().stream()
                 .mapToLong(node -> node.state().status().sentBytes())
                 .sum();
+    }
+
+    @GrapevineTest(nodes = 30, seeds = 1)
+    void noValueWaitsForAGossipRoundWhateverItsSize(SimulatedCluster cluster) {
+        settle(cluster);
+        for (int bytes = 1_000; bytes <= 1_024_000; bytes *= 2) {
+            int size = bytes;
+            map(cluster.node(0))
+                    .put("k", new byte[size])
+                    .join()
+                    .replicatedToAll(ofMillis(100))
+                    .join();
+            assertThat(cluster.nodes()).allMatch(node -> map(node).get("k").orElseThrow().length == size);
+            cluster.runFor(ofMillis(cluster.random().nextInt(1_000)));
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aHotKeyShowsEveryChangeOfALargeValue(SimulatedCluster cluster) {
+        settle(cluster);
+        int[] changes = {0};
+        map(cluster.node(2)).onChange(change -> changes[0]++);
+        for (int i = 0; i < 300; i++) {
+            map(cluster.node(0)).put("k", new byte[2_000]);
+            cluster.runFor(ofMillis(10));
+        }
+        assertThat(changes[0]).isEqualTo(300);
     }
 }

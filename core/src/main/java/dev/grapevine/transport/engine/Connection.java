@@ -219,6 +219,7 @@ final class Connection implements Stream.Handler {
         stream = from;
         receivedNanos = context.nowNanos;
         if (from.frames.hasPartialFrame()) onData(); // a long packet is acked as it arrives
+        if (from.frames.hasPartialFrame() && stallDueNanos != NEVER) onProgress(true); // acks wait behind it
         if (ackDueNanos != NEVER && from.receivedBytes - ackSentEnd >= ACK_EVERY_BYTES)
             streams.write(from, takeAck(from));
         schedule();
