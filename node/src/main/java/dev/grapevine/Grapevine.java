@@ -69,10 +69,11 @@ import org.jspecify.annotations.Nullable;
  * Methods named {@code await...} block; methods that return a future do not.
  *
  * <p><b>Errors.</b> One rule holds for this class and everything that it returns. An argument that is wrong whatever the
- * state of the cluster (an empty or oversized name, an oversized key, payload or tags, a malformed seed, a negative
+ * state of the cluster (an empty or oversized name, an oversized key or tags, a malformed seed, a negative
  * duration, a value that the codec cannot encode) throws {@link IllegalArgumentException}, or {@link
  * NullPointerException} for null, from the call, and changes nothing. Everything that depends on the state of the node or
  * the cluster is a {@link GrapevineException}, which fails the future if the method returns one and is thrown otherwise.
+ * So is an oversized value or payload, as {@code TOO_LARGE}.
  * A closed node rejects what needs the cluster with {@link RejectionReason#CLOSED}, including new rings, topics and
  * request handlers; its last state can still be read.
  *

@@ -29,7 +29,7 @@ final class DeltaPacker {
     private final List<Encoded> packed = new ArrayList<>();
     private final Set<StateKey> sent = new HashSet<>(); // keys with several origins are sent once per message
     private final Map<Long, Long> reachedVersions = new LinkedHashMap<>();
-    private Fields out = Fields.growingWriter();
+    private final Fields out;
     private boolean isEmpty = true; // the current message has no items
     private boolean isTruncated;
     private boolean mayOverdraw = true; // the first update is packed whatever its size
@@ -50,6 +50,13 @@ final class DeltaPacker {
      * @param broadcast whether the messages go to all members
      */
     DeltaPacker(StateStore store, int messageBytes, boolean broadcast) {
+        this(store, messageBytes, broadcast, Fields.growingWriter());
+    }
+
+    /** Creates a packer that reuses a growing writer. */
+    DeltaPacker(StateStore store, int messageBytes, boolean broadcast, Fields out) {
+        this.out = out;
+        out.clear();
         this.store = store;
         this.messageBytes = messageBytes;
         this.broadcast = broadcast;
@@ -172,7 +179,7 @@ final class DeltaPacker {
         out.flag(false);
         out.varint(pullId << 1 | (more ? 1 : 0), 0, Integer.MAX_VALUE);
         packed.add(new Encoded(out.toByteArray()));
-        out = Fields.growingWriter();
+        out.clear();
         begin();
         sent.clear();
         isEmpty = true;

@@ -6,6 +6,7 @@ import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.StateMessage.Pull;
+import dev.grapevine.wire.Fields;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,6 +31,7 @@ final class PullResponder {
     private final Outbox outbox;
     private final DeltaPuller puller;
     private final Map<Address, Waiting> waiting = new LinkedHashMap<>();
+    private Fields buffer = Fields.growingWriter();
 
     PullResponder(ReplicaContext context, Outbox outbox, DeltaPuller puller) {
         this.context = context;
@@ -54,6 +56,11 @@ final class PullResponder {
         if (waiting.size() >= MAX_WAITING && !waiting.containsKey(from)) return; // the peer asks another one
         long untilNanos = context.nowNanos + HOLD_INTERVALS * context.settings.intervalNanos();
         waiting.put(from, new Waiting(pullId, maxBytes, versions, untilNanos));
+    }
+
+    /** Frees the memory of the last reply. */
+    void trim() {
+        buffer = Fields.growingWriter();
     }
 
     /** Answers the pulls that can be answered now. */
@@ -108,7 +115,7 @@ final class PullResponder {
     }
 
     private void sendStep(Address to, Waiting request, int maxBytes) {
-        DeltaPacker packer = new DeltaPacker(context.store, 2 * STEP_BYTES, false);
+        DeltaPacker packer = new DeltaPacker(context.store, 2 * STEP_BYTES, false, buffer);
         boolean fits = packer.pack(backlog(to, request.versions()), Math.min(maxBytes, request.maxBytes()));
         Map<Long, Long> versions = new LinkedHashMap<>(request.versions());
         packer.reachedVersions().forEach((origin, version) -> versions.merge(origin, version, Math::max));

@@ -27,6 +27,7 @@ final class RestartGrace {
 
     /** Removes old node state whose grace period is over. */
     void tick() {
+        if (ended.isEmpty()) return;
         long next = Long.MAX_VALUE;
         for (Iterator<Map.Entry<Origin, Long>> iterator = ended.entrySet().iterator(); iterator.hasNext(); ) {
             Map.Entry<Origin, Long> entry = iterator.next();

@@ -103,6 +103,14 @@ public sealed interface StateMessage extends Encodable {
      */
     record Pull(int id, int maxBytes, long sender, List<OriginVersion> versions) implements StateMessage {
         static final int MAX_ID = 16_383;
+
+        private Pull visitBody(Fields f) {
+            return new Pull(
+                    f.varint(id, 1, MAX_ID),
+                    f.varint(maxBytes, 0, Integer.MAX_VALUE),
+                    f.i64(sender),
+                    StateMessage.versions(versions, f));
+        }
     }
 
     /**
@@ -116,6 +124,13 @@ public sealed interface StateMessage extends Encodable {
         /** Creates a delta for one member. */
         public Delta(List<Segment> segments, boolean more) {
             this(segments, more, 0, 0);
+        }
+
+        private Delta visitBody(Fields f) {
+            boolean broadcast = f.flag(relayedBytes > 0);
+            List<Segment> visited = f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
+            int end = f.varint(pullId << 1 | (more ? 1 : 0), 0, Pull.MAX_ID << 1 | 1);
+            return new Delta(visited, (end & 1) != 0, end >>> 1, broadcast ? f.sizeBytes() : 0);
         }
     }
 
@@ -214,12 +229,7 @@ public sealed interface StateMessage extends Encodable {
             }
             case Offer(List<OriginVersion> versions, boolean isStream) ->
                 new Offer(versions(versions, f), f.flag(isStream));
-            case Pull(int id, int maxBytes, long sender, List<OriginVersion> versions) ->
-                new Pull(
-                        f.varint(id, 1, Pull.MAX_ID),
-                        f.varint(maxBytes, 0, Integer.MAX_VALUE),
-                        f.i64(sender),
-                        versions(versions, f));
+            case Pull pull -> pull.visitBody(f);
             case Digests(int buckets, List<Integer> listed, List<OriginVersion> versions) -> {
                 int count = f.varint(buckets, 0, MAX_HASHES);
                 f.check(Integer.bitCount(count) <= 1);
@@ -229,13 +239,7 @@ public sealed interface StateMessage extends Encodable {
                 yield new Digests(count, visited, versions(versions, f));
             }
             case Request(List<OriginVersion> versions) -> new Request(versions(versions, f));
-            case Delta(List<Segment> segments, boolean more, int pullId, int relayedBytes) -> {
-                boolean broadcast = f.flag(relayedBytes > 0);
-                List<Segment> visited =
-                        f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
-                int end = f.varint(pullId << 1 | (more ? 1 : 0), 0, Pull.MAX_ID << 1 | 1);
-                yield new Delta(visited, (end & 1) != 0, end >>> 1, broadcast ? f.sizeBytes() : 0);
-            }
+            case Delta delta -> delta.visitBody(f);
             case Watch(
                     long id,
                     long view,

@@ -176,7 +176,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             default -> {}
         }
         writes.admit();
-        tick(node);
+        if (input instanceof Input.Tick) tick(node);
+        restartGrace.tick();
+        expiry.tick();
         if (store.repeatDeletes(context.sharedOrigin)) context.onLocalWrite(context.sharedOrigin);
         if (!context.written.isEmpty()) spreadWrites();
         pulls.serve();
@@ -292,6 +294,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                     checkAllOrigins();
                     store.logs.archiveRetired(context.nowNanos);
                     reconcileIfStuck();
+                    pulls.trim();
                     if (rounds.isIdle() && digest() != 0) exchange();
                     context.timers.set(Timer.HEARTBEAT, context.nowNanos + context.settings.heartbeatNanos());
                 }
@@ -306,8 +309,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         reconciliation.tick(node::isReceivingFrom);
         puller.tick(node::isReceivingFrom);
         watches.tick();
-        restartGrace.tick();
-        expiry.tick();
     }
 
     private void exchange() {

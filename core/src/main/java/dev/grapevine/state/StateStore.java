@@ -395,7 +395,8 @@ public final class StateStore {
             logs.onLogChanged(log);
         }
         collector.onChanged(key, after);
-        visible.put(rowId, key, after);
+        visible.put(rowId, key, before.isAbsent() ? visible.table.entry(rowId) : before, after); // it may be inherited
+
         listener.onReplaced(key, before, after);
     }
 
@@ -418,7 +419,7 @@ public final class StateStore {
             logs.onLogChanged(log);
         }
         collectMerged(rowId, key, before, after);
-        visible.put(rowId, key, after);
+        visible.put(rowId, key, before, after);
     }
 
     private void collectMerged(long rowId, StateKey key, Entry before, Entry after) {

@@ -46,12 +46,12 @@ final class VisibleEntries {
     }
 
     void put(StateKey key, Entry after) {
-        put(table.reserve(key), key, after);
+        long rowId = table.reserve(key);
+        put(rowId, key, table.entry(rowId), after);
     }
 
-    /** Like {@link #put(StateKey, Entry)}, for a caller that has the key's row id. */
-    void put(long rowId, StateKey key, Entry entry) {
-        Entry before = table.entry(rowId);
+    /** Like {@link #put(StateKey, Entry)}, for a caller that has the key's row id and the entry in that row. */
+    void put(long rowId, StateKey key, Entry before, Entry entry) {
         boolean hasDeadline = before.hasDeadline() || entry.hasDeadline();
         Entry after = hasDeadline ? deadlines.onReplaced(key, before, entry) : entry;
         if (after.isAbsent()) table.remove(rowId, key);

@@ -156,6 +156,8 @@ final class Watches {
             Relayed next = new Relayed(
                     from, message, bits, known == null ? new BitSet() : known.acks, context.nowNanos + RELAY_TTL_NANOS);
             relayed.putLast(message.id(), next);
+            if (relayed.size() > MAX_RELAYED)
+                timers.cancel(relayed.pollFirstEntry().getKey());
             if (hasReached(message) && (message.agreement() == 0 || agrees.test(message.agreement())))
                 next.acks.set(context.view.selfIndex());
             onAcks(next, next.acks);
@@ -210,8 +212,7 @@ final class Watches {
     }
 
     void tick() {
-        while (relayed.size() > MAX_RELAYED
-                || !relayed.isEmpty() && relayed.firstEntry().getValue().untilNanos < context.nowNanos)
+        while (!relayed.isEmpty() && relayed.firstEntry().getValue().untilNanos < context.nowNanos)
             timers.cancel(relayed.pollFirstEntry().getKey());
         for (Long id; (id = timers.pollDue(context.nowNanos)) != null; ) {
             Relayed partial = relayed.get(id);

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class WriteSpreader {
     private static final int FANOUT = 4;
     private static final long TRICKLE_BYTES_PER_SECOND = 128 << 10; // above it, TCP costs less than datagrams
+    private static final int MIN_BATCH_BYTES = 1024; // a batch costs each member a packet, however small it is
     private static final int BROADCAST_HEADER_BYTES = 40;
 
     private final ReplicaContext context;
@@ -70,7 +71,8 @@ final class WriteSpreader {
             Writer writer = writer(origin.hash());
             if (log == null || log.maxVersion == writer.spreadVersion) continue;
             boolean isTrickle = writer.trickle.available(context.nowNanos) > 0;
-            if (isTrickle) writer.trickle.spend(Math.min(writer.batchBytes, (long) writer.trickle.capacity()));
+            if (isTrickle)
+                writer.trickle.spend(Math.clamp(writer.batchBytes, MIN_BATCH_BYTES, (long) writer.trickle.capacity()));
             writer.batchBytes = 0;
             wasBroadcast &= !context.members.livePeers().isEmpty() && spread(log, isTrickle);
             writer.spreadVersion = log.maxVersion;

@@ -168,6 +168,27 @@ class ArchitectureTest {
     }
 
     @Test
+    void noPartOfReplicatedStateKnowsTheWholeAndItsStorageKnowsNoNetwork() {
+        String state = "dev\\.grapevine\\.state\\.";
+        classes()
+                .that()
+                .haveNameMatching(state + "(?!StateReplica).*")
+                .should()
+                .onlyDependOnClassesThat()
+                .haveNameNotMatching(state + "StateReplica.*")
+                .check(ALL);
+        classes()
+                .that()
+                .haveNameMatching(
+                        state
+                                + "(StateStore|Entry|Origin|Sibling|Visible|Tombstone|LwwTombstones|Expiry|Storage|StatePersister|StateLoader).*")
+                .should()
+                .onlyDependOnClassesThat()
+                .haveNameNotMatching(".*\\.(Address|Outbox|StateMessage|Protocol).*")
+                .check(ALL);
+    }
+
+    @Test
     void everyPackageIsNullMarkedAndDescribed() {
         Set<String> described = ALL.stream()
                 .filter(type -> type.getSimpleName().equals("package-info"))

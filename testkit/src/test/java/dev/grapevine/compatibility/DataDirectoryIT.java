@@ -50,6 +50,11 @@ class DataDirectoryIT {
     void aNodeRecoversEverythingThatTheReleaseWrote(Path release, @TempDir Path directory) throws IOException {
         copyLog(release.resolve("data"), directory);
 
+        recover(directory);
+        recover(directory); // and again from what this version has made of it
+    }
+
+    private static void recover(Path directory) {
         try (Grapevine a = builder("a")
                 .dataDirectory(directory)
                 .drainTimeout(Duration.ofMillis(1))
@@ -71,7 +76,7 @@ class DataDirectoryIT {
         return Grapevine.builder(name).cluster(Releases.CLUSTER).bind("127.0.0.1:0");
     }
 
-    /** Returns a value that is replicated in chunks. */
+    /** Returns a value that 0.1.0 stored apart from its entry. */
     private static byte[] large() {
         byte[] value = new byte[70_000];
         Arrays.fill(value, (byte) 'x');

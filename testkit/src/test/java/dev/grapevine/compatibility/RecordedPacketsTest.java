@@ -1,6 +1,7 @@
 package dev.grapevine.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.stack.NodeMachine;
@@ -8,6 +9,7 @@ import dev.grapevine.testkit.SimulatedCluster;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.ProcessSecret;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -49,5 +52,17 @@ class RecordedPacketsTest {
             message.encode(encoded);
             assertThat(encoded.array()).as("message of type " + type).startsWith(recorded);
         });
+    }
+
+    @Test
+    void thePacketsOfTheUnpublishedSnapshotAreRefusedByTheirVersion() throws IOException {
+        assertThat(Files.readAllLines(Path.of("src/test/resources/snapshot-packets.txt")))
+                .isNotEmpty()
+                .allSatisfy(line -> assertThatThrownBy(
+                                () -> RecordedPacket.parse(line).body())
+                        .isInstanceOfSatisfying(
+                                MalformedPacketException.class,
+                                e -> assertThat(e.reason())
+                                        .isEqualTo(MalformedPacketException.Reason.UNKNOWN_VERSION)));
     }
 }

@@ -37,7 +37,7 @@ final class StateInvariants {
             new Invariant("ready-means-in-sync", StateInvariants::readyMeansInSync),
             new Invariant("replacement-loses-nothing", StateInvariants::replacementLosesNothing),
             new Invariant("later-write-wins", StateInvariants::laterWriteWins),
-            new Invariant("lost-value-gives-way", StateInvariants::lostValueGivesWay),
+            new Invariant("values-do-not-vanish", StateInvariants::valuesDoNotVanish),
             new Invariant("counted-once", StateInvariants::countedOnce),
             new Invariant("observed-remove", StateInvariants::observedRemove),
             new Invariant("siblings-kept", StateInvariants::siblingsKept),
@@ -141,7 +141,7 @@ final class StateInvariants {
             }
     }
 
-    private static void lostValueGivesWay(History history, Checks checks) {
+    private static void valuesDoNotVanish(History history, Checks checks) {
         Set<List<Object>> hadValue = new HashSet<>();
         for (Event<Read> read : history.events(Read.class)) {
             List<Object> replica = List.of(read.instance(), read.fact().register());

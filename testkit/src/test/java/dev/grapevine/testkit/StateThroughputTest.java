@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,12 +31,23 @@ class StateThroughputTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource({"healthy, 150", "1 % loss, 1500", "TCP blocked, 1000"})
     void threeWritersReplicateAtTheSpeedOfTheNetwork(String network, int maxMillis) {
-        try (SimulatedCluster cluster = start(3, network)) {
+        // Under loss, one run takes between four and thirteen retransmission timeouts, by chance.
+        List<Duration> times = LongStream.rangeClosed(1, network.contains("loss") ? 9 : 1)
+                .mapToObj(seed -> replicateFromThreeWriters(network, seed))
+                .sorted()
+                .toList();
+        assertThat(times.get(times.size() / 2)).as("the median").isLessThan(ofMillis(maxMillis));
+    }
+
+    private static Duration replicateFromThreeWriters(String network, long seed) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, seed)) {
+            settle(cluster);
+            impair(cluster, network);
             Duration start = cluster.now();
             for (int i = 0; i < 15_000; i++) map(cluster.node(i % 3)).put("k" + i, new byte[200]);
             awaitSize(cluster, cluster.nodes(), 15_000);
-            assertThat(cluster.now().minus(start)).isLessThan(ofMillis(maxMillis));
             assertThat(sentBytes(cluster)).as("two copies").isLessThan(15_000L * 220 * 2 * 5 / 4);
+            return cluster.now().minus(start);
         }
     }
 

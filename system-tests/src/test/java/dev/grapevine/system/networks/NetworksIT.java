@@ -93,6 +93,19 @@ class NetworksIT {
     }
 
     @Test
+    @Tag("long")
+    void largeValuesCrossSlowLinks() throws Exception {
+        for (int host : HOSTS) network.limitRate(host, "8mbit");
+        cluster.start();
+        cluster.assertAllAnswer("sync", "ready");
+
+        cluster.member(FIRST).ask("put 2 1048576");
+
+        Conditions.within(MemberMain.LIMIT).untilAsserted(() -> cluster.assertAllAnswer("keys", 2));
+        cluster.assertAllAnswer("failed", List.of());
+    }
+
+    @Test
     void mtuOf1280() throws Exception {
         dropFragmentsAbove(1_280);
         startAndUseEveryFeature();
