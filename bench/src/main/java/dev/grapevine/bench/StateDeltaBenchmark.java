@@ -109,7 +109,8 @@ public class StateDeltaBenchmark {
         long origin = replica.nodeStateOrigin().hash();
         request = new Input.Received<>(
                 PEER,
-                new StateMessage.Pull(1, 1 << 20, List.of(new StateMessage.OriginVersion(origin, KEYS - missing, 0))));
+                new StateMessage.Pull(
+                        1, 1 << 20, 0, List.of(new StateMessage.OriginVersion(origin, KEYS - missing, 0))));
     }
 
     /** Handles one request and returns the number of messages sent. */
