@@ -39,7 +39,6 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -612,9 +611,11 @@ class AgentIT {
             assertThat(awaitSuccess(a, web + "?consistent").headers().firstValue("X-Consul-KnownLeader"))
                     .hasValue("true");
             assertThat(get(a, web + "?max_stale=1ns").statusCode()).isEqualTo(200);
-            byte[] value = new byte[1 << 20];
-            new Random(1).nextBytes(value);
-            slow.state().lwwMap("m", Codec.BYTES).put("k", value).join();
+            for (int i = 0; i < 16; i++)
+                slow.state()
+                        .lwwMap("m", Codec.BYTES)
+                        .put("k" + i, new byte[64 << 10])
+                        .join();
 
             awaitBody(a, "/v1/state", "last known to be current");
             HttpResponse<String> stale = get(a, web + "?stale");
