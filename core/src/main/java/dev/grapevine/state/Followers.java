@@ -28,7 +28,9 @@ final class Followers {
         PROBE,
         /** It pulls. Writes wait for it. */
         REPLICATE,
-        /** It is new, was silent or stayed slow. Writes do not wait for it until it is within half a window. */
+        /** It has stopped pulling. Writes wait for it again if it returns while they wait for nobody else. */
+        SILENT,
+        /** It is new or has fallen behind. Writes do not wait for it until it is within half a window. */
         CATCH_UP
     }
 
@@ -46,7 +48,7 @@ final class Followers {
         }
 
         boolean paces(long written) {
-            return origin == written && state != State.CATCH_UP;
+            return origin == written && (state == State.PROBE || state == State.REPLICATE);
         }
     }
 
@@ -87,7 +89,7 @@ final class Followers {
         if (peers.isEmpty()) peers.addAll(newPeers.get());
         for (Address peer : peers) {
             Follower follower = followers.computeIfAbsent(new Key(peer, origin), absent -> new Follower(origin));
-            if (follower.state == State.CATCH_UP) {
+            if (!follower.paces(origin)) {
                 follower.version = version;
                 follower.keptUpNanos = context.nowNanos;
             }
@@ -112,8 +114,9 @@ final class Followers {
         follower.heardNanos = context.nowNanos;
         if (isNear) follower.keptUpNanos = context.nowNanos;
         // Slower writes would not make the backlog of a peer that is catching up any smaller.
-        boolean isCatchingUp =
-                follower.state == State.CATCH_UP || lag >= windowBytes && read.version() < follower.version;
+        boolean isCatchingUp = follower.state == State.CATCH_UP
+                || follower.state == State.SILENT && pacers(follower.origin) > 0
+                || lag >= windowBytes && read.version() < follower.version;
         if (isCatchingUp || read.outOfOrderHash() == 0) follower.version = read.version();
         follower.state = isCatchingUp && !isNear ? State.CATCH_UP : State.REPLICATE;
     }
@@ -131,12 +134,12 @@ final class Followers {
     long allowedBytes() {
         long allowed = windowBytes;
         for (Follower follower : followers.values()) {
-            if (follower.state == State.CATCH_UP) continue;
+            if (!follower.paces(follower.origin)) continue;
             if (outbox.pullsAwaitBudget && follower.state == State.REPLICATE)
                 follower.heardNanos = context.nowNanos; // it waits for this node
             long room = Math.max(0, windowBytes - written(follower.origin).after(follower.version));
-            if (room == 0 && (context.nowNanos - follower.heardNanos >= silentNanos || staysSlow(follower)))
-                follower.state = State.CATCH_UP;
+            if (room == 0 && context.nowNanos - follower.heardNanos >= silentNanos) follower.state = State.SILENT;
+            else if (room == 0 && staysSlow(follower)) follower.state = State.CATCH_UP;
             else allowed = Math.min(allowed, room);
         }
         return allowed;
@@ -144,10 +147,12 @@ final class Followers {
 
     /** If all are slow, then so is this node's link, and the last one sets the pace. */
     private boolean staysSlow(Follower follower) {
-        return context.nowNanos - follower.keptUpNanos >= MAX_SLOW_NANOS
-                && followers.values().stream()
-                                .filter(other -> other.paces(follower.origin))
-                                .count()
-                        > 1;
+        return context.nowNanos - follower.keptUpNanos >= MAX_SLOW_NANOS && pacers(follower.origin) > 1;
+    }
+
+    private long pacers(long origin) {
+        return followers.values().stream()
+                .filter(follower -> follower.paces(origin))
+                .count();
     }
 }

@@ -16,6 +16,7 @@ final class ReplicaContext {
         WATCH,
         TRACK,
         COLLECT,
+        SWEEP,
         COMPACT,
         EXPIRE_LWW_TOMBSTONES,
         EXPIRE_VALUES,

@@ -42,10 +42,11 @@ final class StabilityTracker {
         if (collector.isEmpty()) return;
         long collectNanos = context.settings.collectNanos();
         context.timers.set(ReplicaContext.Timer.COLLECT, context.nowNanos + collectNanos);
-        collectUpTo(VersionVector.EMPTY);
+        prune();
         int rank = context.view.selfIndex();
         long delayNanos = rank == 0 ? 0 : collectNanos * (2 + Math.min(rank, 16));
-        if (context.nowNanos - garbageSinceNanos < delayNanos || watches.isRunning(watch)) return;
+        if (context.nowNanos - garbageSinceNanos < delayNanos || watches.isRunning(watch) || collector.isSweeping())
+            return;
         VersionVector target = collector.requiredVersions(MAX_TARGET_ORIGINS);
         if (target.size() > 0) watch = watches.start(target, 0, new BitSet(), this::onAcks);
     }
@@ -58,7 +59,7 @@ final class StabilityTracker {
     }
 
     void onStable(StateMessage.Stable stable) {
-        if (stable.view() == context.view.hash()) collectUpTo(known(stable.versions()));
+        if (stable.view() == context.view.hash()) onCollected(collector.collect(known(stable.versions())));
     }
 
     private VersionVector known(List<OriginVersion> versions) {
@@ -70,10 +71,17 @@ final class StabilityTracker {
         return vector;
     }
 
-    /** Collects what all members have seen, and prunes overlong version vectors regardless. */
-    void collectUpTo(VersionVector seenByAll) {
-        if (collector.isEmpty()) return;
-        if (collector.collect(seenByAll) + collector.pruneLongVectors(context.members::hasEnded) > 0)
-            garbageSinceNanos = context.nowNanos;
+    /** Prunes overlong version vectors, whether or not all members have seen them. */
+    void prune() {
+        onCollected(collector.pruneLongVectors(context.members::hasEnded));
+    }
+
+    void continueSweep() {
+        onCollected(collector.step());
+    }
+
+    private void onCollected(int count) {
+        if (count > 0) garbageSinceNanos = context.nowNanos;
+        if (collector.isSweeping()) context.schedule(ReplicaContext.Timer.SWEEP, context.nowNanos);
     }
 }

@@ -267,7 +267,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (persister != null) persister.onRestored(activeLoader);
         expiry.onRestored();
         store.logs.archiveRetired(context.nowNanos, 0); // the process may not run long enough to do it later
-        stability.collectUpTo(VersionVector.EMPTY);
+        stability.prune();
         if (digest() != 0) rounds.extend(false);
     }
 
@@ -299,6 +299,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                     context.timers.set(Timer.HEARTBEAT, context.nowNanos + context.settings.heartbeatNanos());
                 }
                 case TRACK -> convergence.ask();
+                case SWEEP -> stability.continueSweep();
                 case COLLECT -> stability.check();
                 case COMPACT -> counters.check();
 
@@ -351,9 +352,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             checkAllOrigins();
         }
         boolean needsFreshView = switch (input) {
-            // With a stale list, the wait could complete with too few replicas.
-            case Input.CommandReceived(long id, StateCommand command) ->
-                command instanceof StateCommand.AwaitReplication;
+            // With a stale list, a wait could complete with too few replicas, and a stream would miss followers.
+            case Input.CommandReceived(long id, StateCommand command) -> true;
             case Input.MembershipChanged(MembershipEvent change) -> change instanceof MembershipEvent.SelfChanged;
             default -> false;
         };
@@ -384,7 +384,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         rounds.onMembersChanged();
         lwwTombstones.onMembersChanged();
         if (context.members.liveHash() != context.view.hash()) updateView();
-        stability.collectUpTo(VersionVector.EMPTY);
+        stability.prune();
     }
 
     private void updateView() {

@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -13,9 +15,14 @@ final class TombstoneCollector {
     private static final int MAX_ENDED_ORIGINS =
             2; // ended origins that a vector may list before it is pruned without waiting for all members
 
+    static final int MAX_KEYS_PER_STEP = 2048; // so that probes are answered in between
+
     private final StateStore store;
     private final int spareOrigins;
     private final TreeSet<StateKey> candidates = new TreeSet<>();
+    private final TreeSet<StateKey> overlong = new TreeSet<>(); // the candidates with too many ended origins
+    private final ArrayDeque<StateKey> sweep = new ArrayDeque<>(0); // those that the current sweep has yet to visit
+    private VersionVector stable = VersionVector.EMPTY;
 
     TombstoneCollector(StateStore store, int spareOrigins) {
         this.store = store;
@@ -36,6 +43,11 @@ final class TombstoneCollector {
     void onChanged(StateKey key, Entry entry) {
         if (isCollectable(entry)) candidates.add(key);
         else if (!candidates.isEmpty()) candidates.remove(key);
+        VersionVector vector = entry.context();
+        if (vector.size() > MAX_ENDED_ORIGINS
+                && vector.filter(store.logs::hasEnded).size() > MAX_ENDED_ORIGINS
+                && isCollectable(entry)) overlong.add(key);
+        else if (!overlong.isEmpty()) overlong.remove(key);
     }
 
     private boolean isCollectable(Entry entry) {
@@ -52,8 +64,7 @@ final class TombstoneCollector {
     void updateEnded(Origin origin) {
         OriginLog ended = store.logs.updateEnded(origin);
         if (ended == null) return;
-        for (Segment.Item item : store.itemsAfter(ended, 0))
-            if (isCollectable(item.requireEntry())) candidates.add(item.key());
+        for (Segment.Item item : store.itemsAfter(ended, 0)) onChanged(item.key(), item.requireEntry());
     }
 
     /**
@@ -62,18 +73,35 @@ final class TombstoneCollector {
      */
     VersionVector requiredVersions(int maxOrigins) {
         VersionVector required = VersionVector.EMPTY;
+        int sampled = 0;
         for (StateKey key : candidates) {
             VersionVector vector = store.entryOf(key).context();
             if (!store.hasSeen(vector)) continue;
             if (required.size() + vector.size() > maxOrigins && required.size() > 0) break;
-            required = required.join(vector);
+            for (int i = 0; i < vector.size(); i++)
+                required = required.with(vector.origin(i), store.visibleVersion(vector.origin(i)));
+            if (++sampled == MAX_KEYS_PER_STEP) break; // a later round finds further origins
         }
         return required;
     }
 
-    /** Collects the candidates covered by {@code stable}, which every live member has seen. Returns their number. */
-    int collect(VersionVector stable) {
-        return collectMatching(vector -> vector.isCoveredBy(stable::covers));
+    /** Starts a sweep of the candidates that every live member has seen, and returns its first {@link #step}. */
+    int collect(VersionVector seenByAll) {
+        stable = seenByAll;
+        sweep.clear();
+        sweep.addAll(candidates);
+        return step();
+    }
+
+    boolean isSweeping() {
+        return !sweep.isEmpty();
+    }
+
+    /** Continues the sweep. Returns the number of entries that it has collected. */
+    int step() {
+        List<StateKey> keys = new ArrayList<>();
+        while (isSweeping() && keys.size() < MAX_KEYS_PER_STEP) keys.add(sweep.remove());
+        return collectMatching(keys, vector -> vector.isCoveredBy(stable::covers));
     }
 
     /**
@@ -81,15 +109,16 @@ final class TombstoneCollector {
      * written constantly or members churn. A node that has not seen them needs a full reconciliation.
      */
     int pruneLongVectors(Predicate<Origin> hasEnded) {
-        return collectMatching(vector ->
-                vector.size() > MAX_ENDED_ORIGINS && vector.filter(hasEnded).size() > MAX_ENDED_ORIGINS);
+        return collectMatching(
+                List.copyOf(overlong), vector -> vector.filter(hasEnded).size() > MAX_ENDED_ORIGINS);
     }
 
-    private int collectMatching(Predicate<VersionVector> filter) {
+    private int collectMatching(List<StateKey> keys, Predicate<VersionVector> filter) {
         int collected = 0;
-        for (StateKey key : List.copyOf(candidates)) {
+        for (StateKey key : keys) {
             Entry before = store.entryOf(key);
-            if (!filter.test(before.context()) || !store.hasSeen(before.context())) continue;
+            if (!candidates.contains(key) || !filter.test(before.context()) || !store.hasSeen(before.context()))
+                continue;
 
             collected++;
             store.collect(key, before, before.withoutHistory());

@@ -70,6 +70,9 @@ final class WriteSpreader {
             OriginLog log = store.logs.get(origin);
             Writer writer = writer(origin.hash());
             if (log == null || log.maxVersion == writer.spreadVersion) continue;
+            followers.onWrite(
+                    origin, log.maxVersion, 0); // the replica's own updates, such as purges, fill the window too
+
             boolean isTrickle = writer.trickle.available(context.nowNanos) > 0;
             if (isTrickle)
                 writer.trickle.spend(Math.clamp(writer.batchBytes, MIN_BATCH_BYTES, (long) writer.trickle.capacity()));

@@ -2,6 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import dev.grapevine.topic.TopicContext.Timer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ final class Backfill {
     private static final int MAX_REQUESTS = 64; // at a time, per log
     private static final int MAX_REQUESTED_BYTES = PeerLink.WINDOW_BYTES / 2;
     private static final int RANDOM_SOURCES = 16;
-    private static final int MAX_TIMEOUTS = 4; // per source, unless it is the live publisher
+    private static final int MAX_TIMEOUTS = 4; // per source, unless it is the publisher
     private static final long NANOS_PER_BYTE = 4_000;
 
     private record Source(Address address, int timeouts) {}
@@ -104,7 +105,7 @@ final class Backfill {
             for (Address address : sources(log, request.batch)) request.sources.add(new Source(address, 0));
         } else if (request.dueNanos != 0) {
             Source silent = request.sources.remove();
-            if (silent.timeouts < MAX_TIMEOUTS || silent.address.equals(livePublisher(log)))
+            if (silent.timeouts < MAX_TIMEOUTS || silent.address.equals(publisher(log, request.batch)))
                 request.sources.add(new Source(silent.address, Math.min(silent.timeouts + 1, MAX_TIMEOUTS)));
         }
         Source next = request.sources.peek();
@@ -120,16 +121,21 @@ final class Backfill {
         Set<Address> sources = new LinkedHashSet<>();
         // Only a push is filtered. A response has all that its sender has.
         if (batch.pushed && context.neighbors.contains(batch.from)) sources.add(batch.from);
-        Address publisher = livePublisher(log);
+        Address publisher = publisher(log, batch);
         if (publisher != null) sources.add(publisher);
         sources.addAll(context.neighbors);
         sources.addAll(context.node().samplePeers(RANDOM_SOURCES));
         return sources;
     }
 
-    private @Nullable Address livePublisher(PublisherLog log) {
+    /** Returns null once its process has ended. A failed one may only be cut off, and is asked until the batch expires. */
+    private @Nullable Address publisher(PublisherLog log, PublisherLog.Retained batch) {
+        boolean mayWait = batch.publishedNanos >= context.joinedNanos; // an older batch would delay readiness
+
         Member member = context.node().member(log.publisher.origin());
-        boolean isRunning = member != null && member.isLive() && member.generation() <= log.publisher.generation();
+        boolean isRunning = member != null
+                && (member.isLive() || mayWait && member.status() == Status.FAILED)
+                && member.generation() <= log.publisher.generation();
         return member != null && isRunning && !member.name().equals(context.self) ? member.address() : null;
     }
 }

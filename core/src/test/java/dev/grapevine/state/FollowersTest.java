@@ -55,4 +55,12 @@ class FollowersTest {
         staySlowFor(Followers.MAX_SLOW_NANOS);
         assertThat(followers.allowedBytes()).isZero();
     }
+
+    @Test
+    void writesWaitAgainForTheOnlyFollowerAfterItsPause() {
+        writer.nowNanos += 2 * SECOND;
+        assertThat(followers.allowedBytes()).isPositive();
+        pull(SLOW, writer.sharedOrigin, 1);
+        assertThat(followers.allowedBytes()).isZero();
+    }
 }

@@ -35,4 +35,19 @@ class StateStoreTest {
         assertThat(remote.repeatDeletes(REMOTE)).isFalse();
         assertThat(local.repeatDeletes(LOCAL)).isFalse();
     }
+
+    @Test
+    void manyTombstonesAreCollectedInStepsAndOneThatWasRewrittenMeanwhileStays() {
+        StateStore store = new StateStore();
+        for (int i = 0; i < 3 * TombstoneCollector.MAX_KEYS_PER_STEP; i++) {
+            StateKey key = i == 0 ? KEY : StateKey.shared("mx", "" + i);
+            store.put(LOCAL, key, null, Value.of(new byte[1]), 0);
+            store.remove(LOCAL, key, null);
+        }
+        assertThat(store.collector.collect(store.collector.requiredVersions(10)))
+                .isEqualTo(TombstoneCollector.MAX_KEYS_PER_STEP);
+        store.put(LOCAL, KEY, null, Value.of(new byte[1]), 0);
+        while (store.collector.isSweeping()) store.collector.step();
+        assertThat(store.entries()).containsOnlyKeys(KEY);
+    }
 }

@@ -16,8 +16,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Snapshots and deep copies of a store, for tests. */
 final class Stores {
-    private static final Set<Class<?>> IMMUTABLE_TYPES =
-            Set.of(Origin.class, StateKey.class, Entry.class, KeyedEntry.class, Value.class, byte[].class);
+    private static final Set<Class<?>> IMMUTABLE_TYPES = Set.of(
+            Origin.class,
+            VersionVector.class,
+            StateKey.class,
+            Entry.class,
+            KeyedEntry.class,
+            Value.class,
+            byte[].class);
     private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
 
     private static final Map<Class<?>, Constructor<?>> CONSTRUCTORS = new ConcurrentHashMap<>();

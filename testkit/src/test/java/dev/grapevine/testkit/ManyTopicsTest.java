@@ -228,4 +228,20 @@ class ManyTopicsTest {
         assertThat(publish(cluster, "request-0", 1)).isEqualTo(2);
         assertThat(publish(cluster, "request-2000", 1)).isEqualTo(1);
     }
+
+    @GrapevineTest(nodes = 3, seeds = 5)
+    void aSubscriptionHoldsWhileItsPublisherIsTakenForFailed(SimulatedCluster cluster) {
+        cluster.runFor(Duration.ofSeconds(12));
+        for (int i = 0; i < 3; i++) buildTree(cluster);
+
+        Listener listener = Listener.on(cluster.node(2), "late");
+        cluster.after(Duration.ofSeconds(2), cluster.partition(0)::heal);
+        for (int i = 0; i < 200; i++) {
+            publish(cluster, "late", 8);
+            cluster.runFor(Duration.ofMillis(4));
+        }
+        cluster.runFor(Duration.ofSeconds(30));
+        assertThat(listener.losses).isEmpty();
+        assertThat(listener.received).isEqualTo(range(1, 200));
+    }
 }

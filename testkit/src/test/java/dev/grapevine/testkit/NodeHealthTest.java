@@ -114,6 +114,7 @@ class NodeHealthTest {
         cluster.awaitJoined();
         byte[] value = new byte[100_000];
         cluster.random().nextBytes(value);
+        cluster.node(0).state().lwwMap("m", Codec.BYTES).put("ahead", value); // it leaves whole, and uses up the budget
         cluster.node(0).state().lwwMap("m", Codec.BYTES).put("k", value);
         cluster.runFor(ofSeconds(20));
         for (Grapevine node : cluster.nodes().subList(1, 3)) {

@@ -8,6 +8,7 @@ import dev.grapevine.state.StateEvent.Changed;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateStore;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,6 +31,8 @@ final class StateHistory {
     private final Map<Dot, Long> writeTimes = new HashMap<>(); // looked up, never iterated
     private final Map<Dot, List<Dot>> replacedBy = new HashMap<>(); // likewise
     private final Set<Dot> deletes = new HashSet<>(); // likewise
+    private final Map<StateKey, List<Dot>> lwwWrites = new HashMap<>(); // likewise
+    private final Map<Dot, Long> timestamps = new HashMap<>(); // likewise
     private final BooleanSupplier isForged;
 
     /** @param isForged whether an attacker has injected packets in this run */
@@ -46,6 +49,13 @@ final class StateHistory {
             if (!change.key().equals(update.key())) continue;
             for (Sibling after : change.after().siblings())
                 visible |= Dot.of(after).equals(dot);
+            for (Sibling after : change.after().siblings())
+                if (after.timestamp() != 0
+                        && Dot.of(after).equals(dot)
+                        && timestamps.put(dot, after.timestamp()) == null)
+                    lwwWrites
+                            .computeIfAbsent(update.key(), absent -> new ArrayList<>())
+                            .add(dot);
             for (Sibling before : change.before().siblings())
                 if (!contains(change.after(), Dot.of(before)) && !Dot.of(before).equals(dot))
                     replacedBy
@@ -95,7 +105,15 @@ final class StateHistory {
      * Returns whether a store reflects the update: it has the value or a later one, or lacks what the update deleted.
      */
     boolean has(StateStore store, LocalWrite update) {
-        return has(store.get(update.key()), new Dot(update.origin(), update.version()), new HashSet<>());
+        Entry entry = store.get(update.key());
+        Dot dot = new Dot(update.origin(), update.version());
+        Set<Dot> visited = new HashSet<>();
+        if (has(entry, dot, visited)) return true;
+        // An LWW map keeps no trace of a write that has lost against a concurrent one.
+        Comparator<Dot> lww = Comparator.<Dot>comparingLong(write -> timestamps.getOrDefault(write, Long.MAX_VALUE))
+                .thenComparing(Dot::origin);
+        return lwwWrites.getOrDefault(update.key(), List.of()).stream()
+                .anyMatch(other -> lww.compare(other, dot) > 0 && has(entry, other, visited));
     }
 
     private boolean has(@Nullable Entry entry, Dot dot, Set<Dot> visited) {
