@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * to it under its lock, and any thread may read it.
  */
 final class AcceptedWrites {
-    private static final int MAX_KEYS = 2048; // so that probes are answered in between
 
     private record Slot(Update update, long sequence, long atNanos) {}
 
@@ -32,11 +31,14 @@ final class AcceptedWrites {
     private long sequence;
     private long bytes;
 
-    /** Adds an update, unless the batch is full or would grow by more than {@code room} bytes. */
+    /** Adds an update, unless the batch would grow by more than {@code room} bytes. */
     boolean add(StateKey key, Update update, long nowNanos, long room) {
         Slot old = slots.get(key);
-        long growth = update.queuedBytes() - (old == null ? 0 : old.update.queuedBytes());
-        if (growth > room || old == null && slots.size() == MAX_KEYS) return false;
+        // A replaced write keeps a quarter of its credit. That bounds what is acknowledged and not applied, and
+        // throughput
+        // falls gradually with the number of keys, not all at once where they stop fitting a batch.
+        long growth = update.queuedBytes() - (old == null ? 0 : old.update.queuedBytes() * 3 / 4);
+        if (growth > room) return false;
         Update merged = update;
         if (old != null && old.update instanceof Increment earlier && update instanceof Increment later) {
             long sum = earlier.delta() + later.delta();

@@ -59,14 +59,14 @@ class AcceptedWritesIT {
         Grapevine b = start(Grapevine.builder("b"));
         map(a).put("gone", "v").join().replicatedToAll().join();
         Consumer<Grapevine> check = node -> {
-            assertThat(map(node).asMap()).isEqualTo(Map.of("k", "9999"));
-            assertThat(node.state().counter("c").value()).isEqualTo(10_000 + (3L << 40));
+            assertThat(map(node).asMap()).isEqualTo(Map.of("k", "4999"));
+            assertThat(node.state().counter("c").value()).isEqualTo(5_000 + (3L << 40));
             assertThat(node.state().set("s", Codec.STRING).elements()).containsExactly("x");
         };
 
         whileLoopIsBlocked(a, () -> {
                     int size = a.state().status().size();
-                    for (int i = 0; i < 10_000; i++) {
+                    for (int i = 0; i < 5_000; i++) {
                         map(a).put("k", "" + i).join();
                         a.state().counter("c").add(1).join();
                     }

@@ -13,6 +13,8 @@ import java.util.List;
 public final class Effects {
     private static final int BUFFER_BYTES = 68 << 10; // a payload of 64 KiB with its headers
     private static final int MAX_KEPT_LARGE = 64; // one ack may release the send windows of two links
+    private static final int GROWING_BUFFERS = 4;
+    private static final int MAX_GROWN_BYTES = 2 << 20;
     private static final int SMALL_BYTES = 2_048;
 
     private final List<Effect> effects = new ArrayList<>();
@@ -31,12 +33,15 @@ public final class Effects {
      * Returns an empty big-endian heap buffer with room for at least {@code sizeBytes}. The caller owns it until {@link
      * #clear()}.
      *
-     * @param sizeBytes {@code >= 0}; a buffer above 68 KiB is not pooled
+     * @param sizeBytes {@code >= 0}; a buffer above 68 KiB is pooled only among the first few, and up to 2 MiB
      */
     public ByteBuffer buffer(int sizeBytes) {
-        if (sizeBytes > BUFFER_BYTES) return ByteBuffer.allocate(sizeBytes);
+        if (sizeBytes > (largeUsed < GROWING_BUFFERS ? MAX_GROWN_BYTES : BUFFER_BYTES))
+            return ByteBuffer.allocate(sizeBytes);
         if (sizeBytes > SMALL_BYTES) {
             if (largeUsed == large.size()) large.add(ByteBuffer.allocate(BUFFER_BYTES));
+            if (large.get(largeUsed).capacity() < sizeBytes)
+                large.set(largeUsed, ByteBuffer.allocate(sizeBytes + sizeBytes / 8));
             return large.get(largeUsed++).clear();
         }
         if (smallUsed == small.size()) small.add(ByteBuffer.allocate(SMALL_BYTES));

@@ -41,6 +41,7 @@ final class DeltaPuller {
         long advancedNanos;
         boolean isStream;
         boolean wasPassedOn;
+        boolean wasOfferedAgain; // a new stream has begun, which the outstanding reply may predate
     }
 
     private final ReplicaContext context;
@@ -86,6 +87,16 @@ final class DeltaPuller {
         if (isNew && sources.size() >= MAX_SOURCES) return;
         Source source = sources.getOrDefault(from, new Source());
         for (OriginVersion offered : offer.versions()) {
+            if (offer.isBinding()
+                    && !source.origins.containsKey(offered.origin())
+                    && pulled.remove(offered.origin()) != null)
+                for (Source other : sources.values()) other.origins.remove(offered.origin());
+            Wanted known = source.origins.get(offered.origin());
+            if (known != null && offer.isBinding()) {
+                known.isStream = true;
+                known.wasOfferedAgain = true;
+            }
+
             if (!isWanted(offered, offer.isStream()) || source.origins.size() >= MAX_ORIGINS) continue;
             Wanted wanted = new Wanted();
             wanted.advancedNanos = context.nowNanos;
@@ -161,7 +172,9 @@ final class DeltaPuller {
             Wanted wanted = item.getValue();
             boolean mayHaveMore = delta.more()
                     || wanted.isStream && context.nowNanos - wanted.advancedNanos < context.settings.intervalNanos();
-            boolean stays = (wanted.askedVersion < 0 || hasAdvanced && mayHaveMore) && !rounds.isIgnored(item.getKey());
+            boolean stays = (wanted.askedVersion < 0 || wanted.wasOfferedAgain || hasAdvanced && mayHaveMore)
+                    && !rounds.isIgnored(item.getKey());
+            wanted.wasOfferedAgain = false;
             if (!stays) pulled.remove(item.getKey());
             return !stays;
         });

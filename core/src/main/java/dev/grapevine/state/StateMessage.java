@@ -90,8 +90,14 @@ public sealed interface StateMessage extends Encodable {
      * Invites the receiver to {@link Pull} these origins, since it lacks more than gossip carries.
      *
      * @param isStream whether they are being written fast, so that the receiver should offer them to others in turn
+     * @param isBinding whether the sender writes them and waits for the receiver, which should therefore pull from nobody else
      */
-    record Offer(List<OriginVersion> versions, boolean isStream) implements StateMessage {}
+    record Offer(List<OriginVersion> versions, boolean isStream, boolean isBinding) implements StateMessage {
+        /** Creates an offer that the receiver may ignore. */
+        public Offer(List<OriginVersion> versions, boolean isStream) {
+            this(versions, isStream, false);
+        }
+    }
 
     /**
      * Requests about {@code maxBytes} of the updates above these versions. The reply is one or more reliable deltas.
@@ -227,8 +233,8 @@ public sealed interface StateMessage extends Encodable {
                 f.check(Integer.bitCount(visited.length) == 1);
                 yield new Summary(visited, f.i32(content), versions(recent, f));
             }
-            case Offer(List<OriginVersion> versions, boolean isStream) ->
-                new Offer(versions(versions, f), f.flag(isStream));
+            case Offer(List<OriginVersion> versions, boolean isStream, boolean isBinding) ->
+                new Offer(versions(versions, f), f.flag(isStream), f.flag(isBinding));
             case Pull pull -> pull.visitBody(f);
             case Digests(int buckets, List<Integer> listed, List<OriginVersion> versions) -> {
                 int count = f.varint(buckets, 0, MAX_HASHES);

@@ -95,7 +95,7 @@ final class WriteSpreader {
         writer(origin).streamsUntilNanos = context.nowNanos + context.settings.intervalNanos();
         if (wasStreaming) return false;
         for (Address peer : followers.onStreamStart(origin, writer(origin).spreadVersion, () -> samplePeers(null)))
-            outbox.send(peer, new Offer(List.of(OriginVersion.of(log)), true), true);
+            outbox.send(peer, new Offer(List.of(OriginVersion.of(log)), true, true), true);
         return false;
     }
 

@@ -3,7 +3,9 @@ package dev.grapevine.state;
 import static dev.grapevine.state.StateCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.protocol.Protocol.Input;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -65,5 +67,16 @@ class SilentMemberTest {
         writeAndAwait(2);
         cluster.runFor(INTERVAL);
         assertThat(cluster.completedWaits).hasSize(WRITES);
+    }
+
+    @Test
+    void aFollowerTurnsToTheWriterIfAnotherOfferHasComeFirst() {
+        var version =
+                new StateMessage.OriginVersion(cluster.nodes[0].sharedOrigin().hash(), 1, 0);
+        cluster.inject(
+                1, new Input.Received<>(StateCluster.address(2), new StateMessage.Offer(List.of(version), true)));
+        cluster.put(0, StateKey.shared("m", "large"), new byte[100_000]);
+        cluster.runFor(3 * cluster.maxDelayNanos);
+        assertThat(cluster.isConverged()).isTrue();
     }
 }
