@@ -1,6 +1,5 @@
 package dev.grapevine.state;
 
-import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -44,15 +43,6 @@ final class LiveView {
 
     boolean isFull(BitSet bits) {
         return bits.cardinality() == size();
-    }
-
-    Address address(int index) {
-        return members.get(index).address();
-    }
-
-    /** Returns the address of the member after this node, wrapping around. */
-    Address successor() {
-        return address((selfIndex + 1) % size());
     }
 
     /** Returns the members of a set other than this node, from its successor on. */

@@ -1,7 +1,9 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.internal.Timers;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -61,6 +63,12 @@ final class ReplicaContext {
 
     boolean isLocalOrigin(long origin) {
         return origin == sharedOrigin.hash() || origin == nodeStateOrigin.hash();
+    }
+
+    /** Returns the address of a member of the view, wrapping around. It may change while the view stays the same. */
+    Address addressOf(int index) {
+        return Objects.requireNonNull(members.get(view.names().get(index % view.size())))
+                .address();
     }
 
     /** Records a local write. All that one input causes are spread together. */

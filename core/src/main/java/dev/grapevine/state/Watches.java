@@ -129,7 +129,7 @@ final class Watches {
             BitSet bits = new BitSet();
             for (int i = first; i < end; i++) bits.set(others[i]);
             sender.accept(
-                    view.address(others[request.isRetry() ? context.random.nextInt(first, end) : first]),
+                    context.addressOf(others[request.isRetry() ? context.random.nextInt(first, end) : first]),
                     new StateMessage.Watch(
                             request.id(),
                             request.view(),

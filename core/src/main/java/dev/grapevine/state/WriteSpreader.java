@@ -118,7 +118,8 @@ final class WriteSpreader {
         List<Address> peers = new ArrayList<>(context.members.livePeers());
         peers.remove(excluded);
         List<Address> sample = new ArrayList<>(FANOUT);
-        if (peers.remove(context.view.successor())) sample.add(context.view.successor());
+        Address successor = context.addressOf(context.view.selfIndex() + 1);
+        if (peers.remove(successor)) sample.add(successor);
         while (sample.size() < FANOUT && !peers.isEmpty())
             sample.add(peers.remove(context.random.nextInt(peers.size())));
         return sample;

@@ -116,4 +116,10 @@ class GuaranteesTest {
             return cluster.history.events().stream().map(Event::toString).toList();
         }
     }
+
+    /** In this seed a dual-stack member swapped its addresses, and watches kept going to the old one. */
+    @Test
+    void aWaitFollowsAMemberToItsNewAddress() {
+        assertThat(Outcome.of(60538524073L, false).violations()).isEmpty();
+    }
 }
