@@ -58,11 +58,13 @@ final class EventDispatcher {
     }
 
     private void scheduleDrain() {
+        long events = counters.get(Counter.EVENTS);
         try {
             executor.execute(this::drain);
         } catch (Throwable e) { // may be a user's executor
             synchronized (this) {
-                draining = false;
+                draining = counters.get(Counter.EVENTS) != events; // one that came meanwhile has relied on this attempt
+                if (draining) loop.offload(this::scheduleDrain);
                 if (rejected) return; // already logged
                 rejected = true;
             }
