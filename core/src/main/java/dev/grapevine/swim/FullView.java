@@ -15,7 +15,7 @@ final class FullView implements ViewStrategy {
 
     private final MembershipContext context;
     private final MemberList memberList;
-    private final SeedList seeds;
+
     private final SuspicionTracker suspicions;
     private final Prober prober;
     private final AntiEntropy antiEntropy;
@@ -25,14 +25,13 @@ final class FullView implements ViewStrategy {
     FullView(
             MembershipContext context,
             MemberList memberList,
-            SeedList seeds,
             SuspicionTracker suspicions,
             AntiEntropy antiEntropy,
             MemberAnnouncer announcer,
             JoinHandler joinHandler) {
         this.context = context;
         this.memberList = memberList;
-        this.seeds = seeds;
+
         this.suspicions = suspicions;
         this.prober = suspicions.prober;
         this.antiEntropy = antiEntropy;
@@ -117,8 +116,8 @@ final class FullView implements ViewStrategy {
     }
 
     @Override
-    public void contactSeed(Address seed, boolean udpFailed) {
-        Message join = new Message.Join(context.self.member, seed, seeds.expectedNameTag(seed));
+    public void contactSeed(Address seed, int receiver, boolean udpFailed) {
+        Message join = new Message.Join(context.self.member, seed, receiver);
         context.send(seed, join);
         // TCP may get through where UDP is blocked.
         if (udpFailed)

@@ -127,7 +127,7 @@ public final class Membership {
         joinHandler = new JoinHandler(context, memberList, prober, announcer);
         view = settings.partialView()
                 ? new PartialView(context, memberList, seeds, prober, antiEntropy)
-                : new FullView(context, memberList, seeds, suspicions, antiEntropy, announcer, joinHandler);
+                : new FullView(context, memberList, suspicions, antiEntropy, announcer, joinHandler);
         context.setView(view);
     }
 

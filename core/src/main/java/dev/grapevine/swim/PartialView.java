@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Observation;
 import dev.grapevine.membership.Status;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.HyParView.Input;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,6 +22,8 @@ final class PartialView implements ViewStrategy {
     private static final int MAX_LOST_NEIGHBORS = 16;
     private static final int PASSIVE_PROBE_SEQUENCE = 0xFFFF; // above those of the prober
 
+    private record LostNeighbor(Member member, long sinceNanos) {}
+
     private final MembershipContext context;
     private final MemberList memberList;
     private final SeedList seeds;
@@ -28,8 +31,8 @@ final class PartialView implements ViewStrategy {
     private final AntiEntropy antiEntropy;
     private final HyParView overlay;
     private final List<HyParView.Effect> output = new ArrayList<>();
-    private final Map<Address, Long> lostNeighbors =
-            new LinkedHashMap<>(); // unreachable former neighbors, and since when
+    private final Map<Address, LostNeighbor> lostNeighbors = new LinkedHashMap<>();
+    private int joinReceiver; // of the join being sent
     private @Nullable Member sender; // of the current message
     private @Nullable Address probedPassive; // a passive peer that has not acked yet
 
@@ -99,15 +102,16 @@ final class PartialView implements ViewStrategy {
         else handle(new Input.Unreachable(member.address()));
     }
 
-    private void join(Address contact) {
+    private void join(Address contact, int receiver) {
+        joinReceiver = receiver;
         handle(new Input.JoinBy(contact));
     }
 
     @Override
-    public void contactSeed(Address seed, boolean udpFailed) {
-        join(seed);
+    public void contactSeed(Address seed, int receiver, boolean udpFailed) {
+        join(seed, receiver);
         if (!udpFailed) return;
-        Message join = new Message.Join(context.self.member, seed, seeds.expectedNameTag(seed));
+        Message join = new Message.Join(context.self.member, seed, receiver);
         context.effects.add(
                 new Membership.Effect.SendByStream(seed, -1, join, 2 * context.settings.maxProbeTimeoutNanos()));
     }
@@ -143,7 +147,7 @@ final class PartialView implements ViewStrategy {
         Address address = neighbor.member.address();
         if (lostNeighbors.size() >= MAX_LOST_NEIGHBORS)
             lostNeighbors.remove(lostNeighbors.keySet().iterator().next());
-        lostNeighbors.put(address, context.nowNanos);
+        lostNeighbors.put(address, new LostNeighbor(neighbor.member, context.nowNanos));
         handle(new Input.Unreachable(address));
     }
 
@@ -154,9 +158,13 @@ final class PartialView implements ViewStrategy {
     @Override
     public void onProbeInterval() {
         if (context.random.nextInt(SHUFFLE_INTERVALS) != 0) return;
-        lostNeighbors.values().removeIf(since -> context.nowNanos - since > context.settings.reapFailedAfterNanos());
-        if (!lostNeighbors.isEmpty())
-            join(List.copyOf(lostNeighbors.keySet()).get(context.random.nextInt(lostNeighbors.size())));
+        lostNeighbors
+                .values()
+                .removeIf(lost -> context.nowNanos - lost.sinceNanos > context.settings.reapFailedAfterNanos());
+        if (!lostNeighbors.isEmpty()) {
+            Member lost = List.copyOf(lostNeighbors.values()).get(context.random.nextInt(lostNeighbors.size())).member;
+            join(lost.address(), MemberHashes.nameTag(lost));
+        }
         if (probedPassive != null) handle(new Input.Unreachable(probedPassive));
         List<Address> passive = overlay.passive();
         probedPassive = passive.isEmpty() ? null : passive.get(context.random.nextInt(passive.size()));
@@ -194,7 +202,7 @@ final class PartialView implements ViewStrategy {
         context.send(
                 to,
                 message instanceof HyParView.Message.Join
-                        ? new Message.Join(self, to, seeds.expectedNameTag(to))
+                        ? new Message.Join(self, to, joinReceiver)
                         : new Message.Overlay(self, message));
     }
 

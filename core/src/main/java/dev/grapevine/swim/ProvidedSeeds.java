@@ -67,10 +67,6 @@ final class ProvidedSeeds {
         return isInUse;
     }
 
-    boolean contains(Address address) {
-        return listed.contains(address);
-    }
-
     /** Returns whether the list may hide a cluster. An empty one does: it does not even know of this node. */
     boolean isSilent() {
         if (!isInUse || wasAccountedFor) return false;
@@ -133,7 +129,7 @@ final class ProvidedSeeds {
         List<Address> unjoined = new ArrayList<>(addresses);
         unjoined.removeIf(this::isJoined);
         for (Address address : sample(unjoined, maxContacts()))
-            context.view().contactSeed(address, attempts >= SeedList.FAST_ATTEMPTS);
+            context.view().contactSeed(address, 0, attempts >= SeedList.FAST_ATTEMPTS);
     }
 
     // With a partial view most members are unknown, and each join displaces a neighbor.

@@ -4,10 +4,8 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /**
@@ -26,6 +24,7 @@ final class SeedList {
         final int port;
         final boolean needsResolving;
         List<Address> addresses;
+        int receiver; // the name tag of a known peer, whose address may be another's by now; otherwise 0
         int attempts;
         boolean wasReached;
         boolean responded; // set only with a partial view
@@ -54,7 +53,7 @@ final class SeedList {
     private final List<Seed> seeds = new ArrayList<>();
     private final ProvidedSeeds provided;
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
-    private final Map<Address, Integer> knownNameTags = new HashMap<>(); // of known peers; never iterated
+
     private boolean hasJoined;
     private boolean expectsSeeds; // announced, but not added yet
     private long coldStartTimeoutNanos = MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS;
@@ -173,22 +172,17 @@ final class SeedList {
     void addKnownPeers(List<KnownPeer> peers) {
         for (KnownPeer peer : peers) {
             Address address = peer.address();
-            if (!peer.name().isEmpty()) knownNameTags.put(address, MemberHashes.nameTag(peer.name()));
-            add(new Seed(false, address.host(), address.port(), List.of(address)));
+            Seed seed = new Seed(false, address.host(), address.port(), List.of(address));
+            if (!peer.name().isEmpty()) seed.receiver = MemberHashes.nameTag(peer.name());
+            add(seed);
         }
-    }
-
-    /** Returns the name tag of the only member that may accept a join at this address; 0 for any, as at a seed's. */
-    int expectedNameTag(Address address) {
-        for (Seed seed : seeds) if (seed.configured && seed.addresses.contains(address)) return 0;
-        return provided.contains(address) ? 0 : knownNameTags.getOrDefault(address, 0);
     }
 
     private void add(Seed added) {
         int index = 0;
         while (index < seeds.size() && !seeds.get(index).isSameAs(added)) index++;
         if (index == seeds.size()) seeds.add(added);
-        else if (added.configured && !seeds.get(index).configured) seeds.set(index, added);
+        else if (!seeds.get(index).configured) seeds.set(index, added);
         else if (context.timers.isSet(new Timer.SeedDue(index))) return;
         context.timers.set(new Timer.SeedDue(index), context.nowNanos);
     }
@@ -237,7 +231,7 @@ final class SeedList {
         for (int contacted = 0; contacted < MAX_CONTACTS && !unjoined.isEmpty(); contacted++) {
             int index = unjoined.size() <= MAX_CONTACTS - contacted ? 0 : context.random.nextInt(unjoined.size());
             Address address = unjoined.remove(index);
-            context.view().contactSeed(address, seed.attempts >= FAST_ATTEMPTS);
+            context.view().contactSeed(address, seed.receiver, seed.attempts >= FAST_ATTEMPTS);
         }
     }
 

@@ -33,8 +33,13 @@ sealed interface ViewStrategy permits FullView, PartialView {
     /** Sends an update to the nodes that need it. */
     void disseminate(Update update);
 
-    /** Sends a join to a seed; {@code udpFailed} if several earlier attempts got no response. */
-    void contactSeed(Address seed, boolean udpFailed);
+    /**
+     * Sends a join to a seed.
+     *
+     * @param receiver see {@link Message.Join#receiver}
+     * @param udpFailed whether several earlier attempts got no response
+     */
+    void contactSeed(Address seed, int receiver, boolean udpFailed);
 
     /** Starts a graceful leave, and returns the number of gossip rounds that it needs to spread. */
     int beginLeave();

@@ -122,4 +122,10 @@ class GuaranteesTest {
     void aWaitFollowsAMemberToItsNewAddress() {
         assertThat(Outcome.of(60538524073L, false).violations()).isEmpty();
     }
+
+    /** In this seed a remembered peer's address went to a stranger while it was still the last result for a seed's name. */
+    @Test
+    void onlyTheRememberedPeerAcceptsAJoinAtItsAddress() {
+        assertThat(Outcome.of(743_555_371_464L, false).violations()).isEmpty();
+    }
 }
