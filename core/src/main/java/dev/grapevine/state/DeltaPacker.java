@@ -21,6 +21,7 @@ final class DeltaPacker {
 
     private static final StateMessage PROTOTYPE = new StateMessage.Delta(List.of(), false);
     private static final int MAX_BACKLOG_COUNT = 1024;
+    private static final int MAX_RETAINED_BYTES = 2 * Value.MAX_BYTES; // the owner of a reused writer frees it
     private static final int TRAILER_BYTES = 32; // reserved for the trailers of a segment and a message
 
     private final StateStore store;
@@ -56,7 +57,7 @@ final class DeltaPacker {
     /** Creates a packer that reuses a growing writer. */
     DeltaPacker(StateStore store, int messageBytes, boolean broadcast, Fields out) {
         this.out = out;
-        out.clear();
+        out.clear(MAX_RETAINED_BYTES);
         this.store = store;
         this.messageBytes = messageBytes;
         this.broadcast = broadcast;
@@ -179,7 +180,7 @@ final class DeltaPacker {
         out.flag(false);
         out.varint(pullId << 1 | (more ? 1 : 0), 0, Integer.MAX_VALUE);
         packed.add(new Encoded(out.toByteArray()));
-        out.clear();
+        out.clear(MAX_RETAINED_BYTES);
         begin();
         sent.clear();
         isEmpty = true;

@@ -81,9 +81,13 @@ public abstract sealed class Fields {
 
     /** Resets the writer. */
     public void clear() {
+        clear(MAX_RETAINED_BYTES);
+    }
+
+    /** Resets the writer, and frees its buffer if that is larger than this. */
+    public void clear(int maxRetainedBytes) {
         internedIndexes = null;
-        // Do not retain the buffer of one large message.
-        if (out(0).capacity() > MAX_RETAINED_BYTES) setBuffer(ByteBuffer.allocate(INITIAL_BYTES));
+        if (out(0).capacity() > maxRetainedBytes) setBuffer(ByteBuffer.allocate(INITIAL_BYTES));
         else out(0).clear();
     }
 
@@ -473,7 +477,9 @@ public abstract sealed class Fields {
             ByteBuffer out = to;
             if (out == null) throw new IllegalStateException("not a writer");
             if (grows && out.remaining() < neededBytes) {
-                int size = Math.max(out.capacity() * 2, out.position() + neededBytes);
+                int size = Math.max(
+                        out.capacity() * 2,
+                        out.position() + neededBytes + neededBytes / 8); // more fields follow a large one
                 to = out = ByteBuffer.allocate(size).put(out.flip());
             }
             return out;
