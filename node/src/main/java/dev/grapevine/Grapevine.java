@@ -863,6 +863,16 @@ public final class Grapevine implements AutoCloseable {
         }
 
         /**
+         * Sets the arbiter of this node's exclusive rings, the same on every member; there is none by default. With one,
+         * a ring resumes after it has lost its majority, shrinks down to one member, and keeps its fencing tokens growing
+         * across a full stop. In return it depends on the arbiter while a member is missing, or all run on one host.
+         */
+        public Builder arbiter(Arbiter arbiter) {
+            config.arbiter = Objects.requireNonNull(arbiter, "arbiter must not be null");
+            return this;
+        }
+
+        /**
          * Sets how long the {@link #seeds} may stay silent before this node assumes that no cluster is running yet and
          * becomes ready without them; the default is 20 s. A node cannot tell that from a partition, so choose a long
          * timeout if starting empty is worse than starting late. Seeds that are this node itself are not waited for.

@@ -22,6 +22,10 @@ final class NodeConfig {
     final List<String> seeds = new ArrayList<>();
     final List<SeedProvider> seedProviders = new ArrayList<>();
 
+    @Nullable
+    Arbiter arbiter;
+
+
     String cluster = "default";
     Profile profile = Profile.LAN;
 

@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.core.Address;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Looks up seeds in an external registry; see {@link Grapevine.Builder#seedProvider}. The module {@code grapevine-seeds}
@@ -23,6 +24,21 @@ public interface SeedProvider {
     record Context(String cluster, String name, Address address, Duration interval) {}
 
     /**
+     * What a registry knows about the processes of a cluster.
+     *
+     * @param seeds as {@link SeedProvider#seeds} returns them
+     * @param ready those of the seeds that serve traffic. A node does not assume a cold start while it cannot join one
+     * @param isComplete whether a process stays among the seeds for as long as it runs. A failed member whose address
+     *     such a listing has dropped is then gone for good. False for a sample, or a list of healthy instances
+     */
+    record Listing(List<String> seeds, List<String> ready, boolean isComplete) {
+        public Listing {
+            seeds = List.copyOf(seeds);
+            ready = List.copyOf(ready);
+        }
+    }
+
+    /**
      * Returns the current seeds, in the format of {@link Grapevine.Builder#seeds}. They replace the previous answer. The list
      * should include the node itself: one that finds only itself is ready at once, whereas after an empty list it waits for
      * the {@link Grapevine.Builder#coldStartTimeout}.
@@ -30,6 +46,16 @@ public interface SeedProvider {
      * @throws Exception if the registry cannot be read; the node logs that, keeps the previous answer and retries
      */
     List<String> seeds(Context node) throws Exception;
+
+    /**
+     * Returns the seeds and what else the registry knows; this is what a node calls. By default the {@link #seeds} count
+     * as complete, and none as ready.
+     *
+     * @throws Exception as {@link #seeds} does
+     */
+    default Listing list(Context node) throws Exception {
+        return new Listing(Objects.requireNonNull(seeds(node), "it returned null"), List.of(), true);
+    }
 
     /**
      * Returns the pause between polls, {@code > 0}; the default is ten seconds. A node that is still alone starts with
@@ -55,6 +81,11 @@ public interface SeedProvider {
             @Override
             public List<String> seeds(Context node) throws Exception {
                 return original.seeds(node);
+            }
+
+            @Override
+            public Listing list(Context node) throws Exception {
+                return original.list(node);
             }
 
             @Override
