@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.ring.RingEvent;
@@ -24,7 +25,7 @@ final class EventRouter implements MachineObserver {
     private final @Nullable EventLogger logger;
     private final List<Event> early = new ArrayList<>(); // buffered until the internal handler is set; guarded by this
     private @Nullable Consumer<? super Event> internalHandler; // guarded by this
-    private volatile long version;
+    private volatile Runnable onJoinOrFailure = () -> {}; private volatile long version;
     private volatile int live;
     private volatile long generation;
     private boolean hasMembershipChanged; // since the last afterInput; used on the event loop only
@@ -56,7 +57,10 @@ final class EventRouter implements MachineObserver {
         early.clear();
     }
 
-    private synchronized void routeInternally(Event event) {
+    /** Sets a handler that is called on the event loop and must not block. */
+void onJoinOrFailure(Runnable handler) { onJoinOrFailure = handler; }
+
+private synchronized void routeInternally(Event event) {
         if (internalHandler == null) early.add(event);
         else internalHandler.accept(event);
     }
@@ -65,7 +69,8 @@ final class EventRouter implements MachineObserver {
     public boolean wants(Event event) {
         // First, or a quick listener would read a member list that is older than its event.
         if (event instanceof MemberChanged) publishMembership();
-        if (store != null) store.accept(event);
+        if (event instanceof MemberChanged change && (change.kind() == Kind.JOINED || change.kind() == Kind.RETURNED || change.kind() == Kind.FAILED)) onJoinOrFailure.run();
+if (store != null) store.accept(event);
         health.onEvent(event);
         if (logger != null) logger.onEvent(event);
         boolean isInternal =

@@ -875,7 +875,8 @@ public final class Grapevine implements AutoCloseable {
         /**
          * Sets how long the {@link #seeds} may stay silent before this node assumes that no cluster is running yet and
          * becomes ready without them; the default is 20 s. A node cannot tell that from a partition, so choose a long
-         * timeout if starting empty is worse than starting late. Seeds that are this node itself are not waited for.
+         * timeout if starting empty is worse than starting late. Seeds that are this node itself are not waited for. There is
+         * no cold start while a seed has another key, certificate or cluster name, or a provider lists one as ready.
          */
         public Builder coldStartTimeout(Duration timeout) {
             config.coldStartTimeout = positive("coldStartTimeout", timeout);

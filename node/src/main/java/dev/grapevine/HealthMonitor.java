@@ -81,7 +81,8 @@ final class HealthMonitor {
         havePathsChanged = false;
     }
 
-    private @Nullable Reason disconnected(Membership membership) {
+    private @Nullable Reason disconnected(Membership membership) { String blocker = membership.coldStartBlocker();
+if (!blocker.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(blocker);
         if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
         if (membership.isJoining()) return HealthReasons.NOT_JOINED;
         return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;

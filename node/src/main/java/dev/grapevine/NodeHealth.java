@@ -31,7 +31,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness) {
         CLOSED,
         /** Another node has this node's name, and keeps it out of the cluster. */
         NAME_CONFLICT,
-        /** The node has seeds or a seed provider, and no seed has ever responded. */
+        /** The node has seeds or a seed provider, and no seed has ever responded, or only other newcomers. */
         NOT_JOINED,
         /** The node was in a cluster, and no member responds any more. */
         ISOLATED,

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand.ProvideSeeds;
@@ -46,7 +47,8 @@ final class SeedDiscovery implements SeedPoller.Host {
         this.pollers = config.seedProviders.stream()
                 .map(provider -> new SeedPoller(provider, name, driver, this, log))
                 .toList();
-        if (!pollers.isEmpty()) onAnswer(); // from now on the node does not look like one without seeds
+        if (pollers.isEmpty()) return;
+router.onJoinOrFailure(() -> pollers.forEach(SeedPoller::pollSoon)); onAnswer(); // from now on the node does not look like one without seeds
     }
 
     /** Starts polling. Idempotent. */
@@ -86,13 +88,12 @@ final class SeedDiscovery implements SeedPoller.Host {
     @Override
     public synchronized void onAnswer() {
         SortedSet<String> union = new TreeSet<>();
-        boolean isComplete = true;
-        for (SeedPoller poller : pollers) {
-            List<String> seeds = poller.seeds();
-            if (seeds == null) isComplete = false;
-            else union.addAll(seeds);
-        }
-        ProvideSeeds command = new ProvideSeeds(List.copyOf(union), isComplete, coldStartTimeoutNanos);
+        SortedSet<String> ready = new TreeSet<>(); SortedSet<String> running = new TreeSet<>();
+boolean isComplete = true; boolean isCurrent = true;
+for (SeedPoller poller : pollers) { isCurrent &= poller.isCurrent(); Listing listing = poller.listing(); isComplete &= listing != null;
+if (listing == null) continue;
+union.addAll(listing.seeds()); ready.addAll(listing.ready()); if (listing.isComplete()) running.addAll(listing.seeds()); }
+ProvideSeeds command = new ProvideSeeds(List.copyOf(union), List.copyOf(ready), List.copyOf(running), isComplete, isCurrent, coldStartTimeoutNanos);
         if (!command.equals(submitted)) driver.submit(() -> command, result -> {});
         submitted = command;
     }

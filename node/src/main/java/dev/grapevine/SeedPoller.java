@@ -1,5 +1,7 @@
 package dev.grapevine;
 
+import java.util.Set;
+import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.SeedProvider.Context;
 import dev.grapevine.runtime.Driver;
 import java.time.Duration;
@@ -47,10 +49,10 @@ final class SeedPoller {
     private final List<CompletableFuture<Void>> calls = new ArrayList<>(); // guarded by this, like those below
     private @Nullable Context lastContext;
     private boolean isStopped;
-    private int polls;
+    private int polls; private boolean isPollDue; private @Nullable CompletableFuture<Void> pause;
     private long nextWarningNanos = Long.MIN_VALUE;
     private boolean hasWarned;
-    private volatile @Nullable List<String> seeds;
+    private volatile @Nullable Listing listing; private volatile boolean isCurrent;
     private volatile @Nullable String problem = "has not answered yet";
 
     SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, Logger log) {
@@ -66,9 +68,18 @@ final class SeedPoller {
 
     /** Returns the latest answer; null before the first. */
     @Nullable
-    List<String> seeds() {
-        return seeds;
-    }
+    Listing listing() { return listing; }
+
+/** Returns whether the last poll has brought that answer. */
+boolean isCurrent() { return isCurrent; }
+
+/**
+     * Shortens the present pause after a member has joined or failed, so that even a short-lived one is seen listed and
+     * then dropped. The members of a larger cluster poll often enough between them.
+     */
+synchronized void pollSoon() { Listing last = listing;
+if (last == null || !last.isComplete() || !isCurrent || intervals() > 1) return;
+isPollDue = true; if (pause != null) pause.completeOnTimeout(null, intervalNanos / MEMBERS_PER_INTERVAL, TimeUnit.NANOSECONDS); }
 
     /** Describes what is wrong with the latest poll; null if nothing is. */
     @Nullable
@@ -80,7 +91,7 @@ final class SeedPoller {
     void poll() {
         int intervals = intervals();
         Context context = host.context(Duration.ofNanos(intervals * intervalNanos));
-        CompletableFuture<List<String>> answer = driver.promise();
+        CompletableFuture<Listing> answer = driver.promise();
         CompletableFuture<Void> returned = new CompletableFuture<>();
         boolean mayCall;
         synchronized (this) {
@@ -88,7 +99,7 @@ final class SeedPoller {
             calls.removeIf(CompletableFuture::isDone);
             mayCall = calls.size() < MAX_CALLS;
             if (mayCall) calls.add(returned);
-            lastContext = context;
+            lastContext = context; isPollDue = false;
         }
         Thread thread = mayCall ? host.spawn(() -> call(context, answer, returned)) : null;
         answer.copy()
@@ -99,17 +110,17 @@ final class SeedPoller {
                             boolean isLate = error instanceof TimeoutException;
                             if (isLate && thread != null) thread.interrupt();
                             if (hasStopped()) return;
-                            pause(intervals, 1);
+                            pause(intervals, 1); isCurrent = error == null;
                             if (isLate) report("did not answer within " + TIMEOUT_SECONDS + " s");
                             else if (error != null) report("failed: " + describe(error.getCause()));
-                            else onAnswer(found);
+                            else onAnswer(found); host.onAnswer();
                         },
                         driver.executor());
     }
 
-    private void call(Context context, CompletableFuture<List<String>> answer, CompletableFuture<Void> returned) {
+    private void call(Context context, CompletableFuture<Listing> answer, CompletableFuture<Void> returned) {
         try {
-            answer.complete(List.copyOf(Objects.requireNonNull(provider.seeds(context), "it returned null")));
+            answer.complete(Objects.requireNonNull(provider.list(context), "it returned null"));
         } catch (Throwable e) { // also a LinkageError, from a missing driver or library
             answer.completeExceptionally(e);
         } finally {
@@ -117,17 +128,17 @@ final class SeedPoller {
         }
     }
 
-    private static String describe(@Nullable Throwable error) {
+    static String describe(@Nullable Throwable error) {
         String text = String.valueOf(error);
         Throwable cause = error == null ? null : error.getCause();
         if (cause != null && !text.contains(String.valueOf(cause.getMessage()))) text += ", caused by " + cause;
         return text.replaceAll("\\s*\\R\\s*", " ");
     }
 
-    private void onAnswer(List<String> found) {
+    private void onAnswer(Listing found) {
         List<String> valid = new ArrayList<>();
         String error = null;
-        for (String text : found) {
+        for (String text : found.seeds()) {
             try {
                 valid.addAll(SeedParser.parse(text));
             } catch (IllegalArgumentException malformed) {
@@ -136,10 +147,8 @@ final class SeedPoller {
         }
         if (host.needsPorts() && valid.removeIf(seed -> !SeedParser.hasPort(seed)))
             error = "seed without a port, which it needs since this node binds an ephemeral port";
-        if (error == null || !valid.isEmpty()) {
-            seeds = valid;
-            host.onAnswer();
-        }
+        isCurrent = error == null || !valid.isEmpty();
+if (isCurrent) listing = new Listing(valid, found.ready().stream().map(String::strip).filter(Set.copyOf(valid)::contains).toList(), found.isComplete());
         if (error != null) report("returned an unusable entry: " + error);
         else report(valid.isEmpty() ? "lists no seeds" : null);
     }
@@ -161,8 +170,7 @@ final class SeedPoller {
     }
 
     /** Waits one interval at a time, so that a node that loses its large cluster polls again soon. */
-    private void pause(int intervals, int elapsed) {
-        driver.<Void>promise()
+    private synchronized void pause(int intervals, int elapsed) { pause = driver.promise(); pause
                 .completeOnTimeout(null, nextPauseNanos(), TimeUnit.NANOSECONDS)
                 .thenRunAsync(
                         () -> {
@@ -174,7 +182,7 @@ final class SeedPoller {
     }
 
     private synchronized long nextPauseNanos() {
-        long nanos = intervalNanos;
+        long nanos = isPollDue ? intervalNanos / MEMBERS_PER_INTERVAL : intervalNanos;
         if (host.liveMembers() <= 1) nanos = Math.min(nanos, FIRST_PAUSE_NANOS << Math.min(polls++ / 2, 20));
         // Jitter spreads the polls of nodes that start together. It comes from the name, so that simulations repeat.
         return nanos - nanos / 1024 * (nodeName.hashCode() * 0x9E3779B9 >>> 24);

@@ -20,7 +20,7 @@ public sealed interface MembershipEvent extends Event {
         REFUTED,
         /** The suspicion timed out. */
         FAILED,
-        /** The member left gracefully or was forced to leave. */
+        /** The member is gone for good; see {@link Status#LEFT}. */
         LEFT,
         /** The member had failed or left and is back. */
         RETURNED,

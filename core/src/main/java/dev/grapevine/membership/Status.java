@@ -10,6 +10,6 @@ public enum Status {
     SUSPECT,
     /** The suspicion timed out. The member stays in the table, is probed with backoff, and may return. */
     FAILED,
-    /** The member left gracefully or was forced to leave. */
+    /** The member is gone for good: it left, was forced to, or has failed and was replaced, unlisted or reaped. */
     LEFT
 }

@@ -126,6 +126,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         return isInSync;
     }
 
+boolean lacksInSyncPeer() { return !isInSync && inSyncMembers.isEmpty(); }
+
     /** Returns whether newcomers depend on members like this one: it is in sync and has data. */
     boolean hasDataToVouchFor() {
         return isInSync && !localRanges.get().isEmpty();
@@ -204,12 +206,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     /** Returns whether a process is known to have ended, so that waiting cannot bring its data back. */
     private static boolean hasEnded(Identity identity, ProtocolContext context) {
         Member member = context.member(identity.name());
-        if (member == null || member.status() == Status.LEFT || member.generation() > identity.generation())
-            return true;
-        return !member.isLive()
-                && (member.address().equals(context.self().address())
-                        || context.snapshot().livePeers().contains(member.address()));
-    }
+        return member == null || member.status() == Status.LEFT || member.generation() > identity.generation(); }
 
     private void removeEndedMembers(ProtocolContext context) {
         if (inSyncMembers.removeIf(identity -> hasEnded(identity, context)) && inSyncMembers.isEmpty())
@@ -368,17 +365,14 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 || wait.targets.values().stream().anyMatch(Target::knowsInSyncMember))
             return "no member that is in sync can be reached";
         if (context.isAwaitingSeeds()) return "no member is in sync yet, and some seeds have not responded";
-        long addresses = context.freshSnapshot().members().stream()
-                .map(Member::address)
-                .distinct()
-                .count();
-        return 2L * context.liveMembers() > addresses
-                ? null
+        
+        return 2L * context.liveMembers() > context.freshSnapshot().members().size() ? null
                 : "most members failed before they responded; if they are gone for good, remove them with forceLeave";
     }
 
     private TimedOut describe(Wait wait, ProtocolContext context) {
-        if (context.isJoining()) return new TimedOut("no seed has responded yet", List.of());
+        if (!wait.hasInSyncTarget() && !context.coldStartBlocker().isEmpty()) return new TimedOut("a cluster is running already, but " + context.coldStartBlocker(), List.of());
+if (context.isJoining()) return new TimedOut("no seed has responded yet", List.of());
         List<String> withData = new ArrayList<>();
         List<String> silent = new ArrayList<>();
         for (Member member : context.freshSnapshot().members()) {

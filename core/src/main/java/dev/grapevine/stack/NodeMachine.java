@@ -394,6 +394,8 @@ public final class NodeMachine implements Machine {
             protocols.onSendFailed(peer, context);
         }
 
+@Override public void onMismatch(Address peer) { membership.onMismatch(peer, context.nowNanos); }
+
         @Override
         public void onExchangeAccepted(Address peer, int id) {
             toMembership(new Membership.Input.StreamAccepted(peer, id));
@@ -593,6 +595,10 @@ public final class NodeMachine implements Machine {
             return membership.isAwaitingSeeds(nowNanos);
         }
 
+@Override public String coldStartBlocker() { return membership.coldStartBlocker(); }
+
+@Override public boolean mayBeUnreachableAt(Address address) { return membership.mayBeUnreachableAt(address); }
+
         @Override
         public List<Address> samplePeers(int count) {
             return membership.samplePeers(count, protocols.samplingRandom());
@@ -664,7 +670,10 @@ public final class NodeMachine implements Machine {
         return protocols.get(StateReplica.class);
     }
 
-    /** Returns what tracks how current that state is. */
+    /** Returns whether neither this node nor a member that it knows has completed an initial sync. */
+public boolean lacksInSyncPeer() { return protocols.get(InitialSync.class).lacksInSyncPeer(); }
+
+/** Returns what tracks how current that state is. */
     public StalenessTracker staleness() {
         return protocols.get(StalenessTracker.class);
     }

@@ -98,7 +98,7 @@ final class FullView implements ViewStrategy {
     }
 
     @Override
-    public void onProbeInterval() {}
+    public void onProbeInterval() { memberList.departures.onProbeInterval(); }
 
     @Override
     public void onProbeFailed(MemberState member, List<Observation> observations) {

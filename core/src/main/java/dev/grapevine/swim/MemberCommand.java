@@ -60,11 +60,14 @@ public sealed interface MemberCommand extends Command {
     /**
      * Replaces the seeds that seed providers list; those of {@link Join} stay.
      *
+     * @param ready those of them that serve traffic
+     * @param running those of them that stay listed for as long as they run
      * @param isComplete whether every provider has answered at least once
+     * @param isCurrent whether every provider has answered its last poll
      * @param coldStartTimeoutNanos how long the seeds of the first complete list may stay silent before they count as down
      */
-    record ProvideSeeds(List<String> seeds, boolean isComplete, long coldStartTimeoutNanos) implements MemberCommand {
-        public ProvideSeeds {
+    record ProvideSeeds(List<String> seeds, List<String> ready, List<String> running, boolean isComplete, boolean isCurrent, long coldStartTimeoutNanos) implements MemberCommand {
+        public ProvideSeeds { ready = List.copyOf(ready); running = List.copyOf(running);
             seeds = List.copyOf(seeds);
         }
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import dev.grapevine.swim.Message.Update.Left.Cause;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -28,6 +29,8 @@ final class MemberList {
     /** This node itself. */
     final LocalMember self;
 
+final Departures departures;
+
     private final MembershipContext context;
     private final ProbeOrder order;
     private final LinkedHashMap<String, Member> tombstones = new LinkedHashMap<>();
@@ -36,7 +39,7 @@ final class MemberList {
 
     MemberList(MembershipContext context, SeedList seeds) {
         this.context = context;
-        self = new LocalMember(context, this, seeds);
+        self = new LocalMember(context, this, seeds); departures = new Departures(context, this); seeds.onListing(departures::onListing);
         order = new ProbeOrder(context.table, context.self.row);
     }
 
@@ -177,25 +180,15 @@ final class MemberList {
         Member departed = state.member.generation() == left.generation()
                 ? state.member
                 : state.member.withGeneration(left.generation());
-        String reason = left.by().equals(left.name())
-                ? "graceful leave"
-                : left.by().isEmpty() ? "left or was reaped" : "removed by " + left.by();
-        markLeft(state, departed, left.incarnation(), left.by(), left.hops(), from.address(), reason);
+        markLeft(state, departed, left, from.address());
         context.disseminate(left.forwarded());
     }
 
     private void markLeft(
             MemberState state,
-            Member departed,
-            long incarnation,
-            String by,
-            int hops,
-            @Nullable Address receivedFrom,
-            String reason) {
+            Member departed, Update.Left left, @Nullable Address receivedFrom) {
         Member before = state.member;
-        replace(state, departed.withStatus(Status.LEFT, incarnation));
-        state.provenance = context.provenance(state.provenance.from(), hops);
-        publishChange(Kind.LEFT, state, before, evidence(state.member, by, receivedFrom, hops, reason));
+        replace(state, departed.withStatus(Status.LEFT, left.incarnation())); state.provenance = context.provenance(state.provenance.from(), left.hops()); publishChange(Kind.LEFT, state, before, evidence(state.member, left.by(), receivedFrom, left.hops(), left.reason()));
         context.timers.set(
                 new Timer.ReapDue(before.name()), context.nowNanos + context.settings.tombstoneTimeoutNanos());
     }
@@ -303,24 +296,23 @@ final class MemberList {
     void reap(String name) {
         MemberState state = context.table.state(name);
         if (state == null || state.member.isLive()) return;
-        long seconds = (context.nowNanos - state.sinceNanos()) / 1_000_000_000;
+        
         if (state.member.status() == Status.LEFT) drop(state, "tombstone expired");
-        else remove(state, "", "failed " + seconds + " s ago");
+        else remove(state, "", Cause.REAPED);
     }
 
     /** Forces a failed member to leave: every node then lists it as left. */
     void forceLeave(String name) {
         MemberState state = context.table.state(name);
         if (state != null && state.member.status() == Status.FAILED)
-            remove(state, context.selfName(), "removed by " + context.selfName());
+            remove(state, context.selfName(), Cause.ANNOUNCED);
     }
 
-    /** @param by the node on which an operator asked for it; empty if time has run out, which proves no death */
-    private void remove(MemberState state, String by, String reason) {
+    /** Makes every node list a failed member as left; see {@link Update.Left}. */
+void remove(MemberState state, String by, Cause cause) {
         Member member = state.member;
         long incarnation = Math.min(Member.MAX_INCARNATION, member.incarnation() + 1);
-        markLeft(state, member, incarnation, by, 0, null, reason);
-        context.disseminate(new Update.Left(member.name(), member.generation(), incarnation, by, 0));
+        Update.Left left = new Update.Left(member.name(), member.generation(), incarnation, by, 0, cause); markLeft(state, member, left, null); context.disseminate(left);
     }
 
     /** Drops every member but this node. */

@@ -1,5 +1,7 @@
 package dev.grapevine.swim;
 
+import java.util.function.Consumer;
+import java.util.function.Function;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import java.util.ArrayList;
@@ -22,7 +24,10 @@ final class ProvidedSeeds {
     private final Set<Address> listed = new HashSet<>(); // these three are never iterated in order
     private final Set<Address> ownAddresses = new HashSet<>();
     private final Set<Address> responded = new HashSet<>(); // only with a partial view
-    private boolean isInUse;
+    private List<SeedName> ready = List.of(); private List<SeedName> running = List.of();
+private Consumer<Set<Address>> listingListener = addresses -> {};
+private boolean isCurrent; private boolean hasUnjoinedReadySeed; // as of the last list or retry, while seeds were awaited
+private boolean isInUse;
     private boolean isComplete; // every provider has answered
     private boolean wasAccountedFor; // at some time, every seed was a live member or this node
     private long awaitUntilNanos = Long.MIN_VALUE;
@@ -32,11 +37,15 @@ final class ProvidedSeeds {
         this.context = context;
     }
 
-    /** Replaces the list. */
-    void set(List<SeedName> names, boolean complete, long coldStartTimeoutNanos, boolean hasJoined) {
-        noteIfAccountedFor();
+    void onListing(Consumer<Set<Address>> listener) { listingListener = listener; }
+
+/** Replaces the list. Changes nothing if a seed is malformed. */
+void set(MemberCommand.ProvideSeeds command, Function<List<String>, List<SeedName>> parser, boolean hasJoined) {
+List<SeedName> names = parser.apply(command.seeds()); ready = parser.apply(command.ready()); running = parser.apply(command.running());
+isCurrent = command.isCurrent(); boolean complete = command.isComplete();
+noteIfAccountedFor();
         if (!isInUse || complete && !isComplete && !hasJoined)
-            awaitUntilNanos = context.nowNanos + Math.clamp(coldStartTimeoutNanos, 0, Long.MAX_VALUE / 4);
+            awaitUntilNanos = context.nowNanos + Math.clamp(command.coldStartTimeoutNanos(), 0, Long.MAX_VALUE / 4);
         isInUse = true;
         isComplete = complete;
         seeds.keySet().retainAll(new HashSet<>(names));
@@ -55,8 +64,30 @@ final class ProvidedSeeds {
         listed.clear();
         seeds.values().forEach(listed::addAll);
         ownAddresses.retainAll(listed);
-        responded.retainAll(listed);
-    }
+        responded.retainAll(listed); checkReadySeeds();
+Set<Address> runningAt = new HashSet<>();
+for (SeedName name : running) runningAt.addAll(addresses(name));
+if (runningAt.stream().anyMatch(this::isOwn)) listingListener.accept(runningAt); }
+
+private List<Address> addresses(SeedName name) { return seeds.getOrDefault(name, List.of()); }
+
+private boolean isOwn(Address address) { return context.self.member.hasAddress(address) || ownAddresses.contains(address); }
+
+// Once a node has assumed a cold start, it does not take that back.
+private void checkReadySeeds() { hasUnjoinedReadySeed = isStarting(context.nowNanos) && ready.stream().anyMatch(name -> isUnjoined(addresses(name))); }
+
+private boolean isStarting(long nowNanos) { return (nowNanos < awaitUntilNanos || hasUnjoinedReadySeed) && isSilent(); }
+
+/** Returns whether this node waits, however long it takes, for a seed that serves traffic. */
+boolean awaitsReadySeed() { return hasUnjoinedReadySeed; }
+
+/** Waits at least until this time, if it still waits for the seed at this address. Returns whether it does. */
+boolean keepAwaiting(Address address, long untilNanos) {
+if (!listed.contains(address) || isJoined(address) || !isStarting(context.nowNanos)) return false;
+awaitUntilNanos = Math.max(awaitUntilNanos, untilNanos); return true; }
+
+/** Returns false if the providers are known not to list this address. */
+boolean mayList(Address address) { return isInUse && (!isCurrent || listed.contains(address)); }
 
     // Whoever is listed later is a newcomer, for which a running node must not wait.
     private void noteIfAccountedFor() {
@@ -75,7 +106,7 @@ final class ProvidedSeeds {
 
     /** A provider that has never answered is no evidence of a cold start, so a lone node waits for it indefinitely. */
     boolean isAwaited(long nowNanos, boolean hasJoined) {
-        return (nowNanos < awaitUntilNanos || !isComplete && !hasJoined) && isSilent();
+        return isStarting(nowNanos) || !isComplete && !hasJoined && isSilent();
     }
 
     void onPause(long pauseNanos) {
@@ -98,7 +129,7 @@ final class ProvidedSeeds {
     }
 
     void onRetryDue() {
-        noteIfAccountedFor();
+        noteIfAccountedFor(); checkReadySeeds();
         List<SeedName> unjoined = new ArrayList<>();
         List<SeedName> joinedNames = new ArrayList<>(); // they may have further addresses by now
         seeds.forEach((name, addresses) -> {
@@ -111,10 +142,10 @@ final class ProvidedSeeds {
             if (name.needsResolving()) context.effects.add(new Membership.Effect.Resolve(name.host(), name.port()));
             else contact(name.literal());
         }
-        boolean isStarting = context.nowNanos < awaitUntilNanos && isSilent();
+        
         context.timers.set(
                 new Timer.ProvidedSeedsDue(),
-                context.nowNanos + SeedList.retryDelayNanos(context, attempts++, isStarting));
+                context.nowNanos + SeedList.retryDelayNanos(context, attempts++, isStarting(context.nowNanos)));
     }
 
     void onResolved(String host, int port, List<Address> sorted) {
@@ -149,7 +180,7 @@ final class ProvidedSeeds {
     }
 
     private boolean isJoined(Address address) {
-        if (context.self.member.hasAddress(address) || ownAddresses.contains(address) || responded.contains(address))
+        if (isOwn(address) || responded.contains(address))
             return true;
         Member member = context.table.addresses.memberAt(address);
         return member != null && member.isLive();

@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
@@ -45,7 +46,8 @@ final class SeedList {
     private static final int MAX_BACKOFF_SHIFT = 6;
     private static final int MAX_BACKOFF_SHIFT_ALONE = 3;
     private static final int MAX_BACKOFF_SHIFT_STARTING = 1;
-    static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
+    private static final int MISMATCH_RETRIES = 20; // retry intervals for which a seed that rejected this node counts as running
+static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
     static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
 
     private final MembershipContext context;
@@ -54,7 +56,7 @@ final class SeedList {
     private final ProvidedSeeds provided;
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
 
-    private boolean hasJoined;
+    private String mismatch = ""; private long mismatchUntilNanos = Long.MIN_VALUE; private boolean hasJoined;
     private boolean expectsSeeds; // announced, but not added yet
     private long coldStartTimeoutNanos = MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS;
     private long awaitUntilNanos = Long.MIN_VALUE; // from then on, silent seeds count as down
@@ -159,10 +161,26 @@ final class SeedList {
 
     /** Replaces the seeds from providers. Changes nothing if one is malformed. */
     void provide(MemberCommand.ProvideSeeds command) {
-        List<SeedName> names = new ArrayList<>();
-        for (String name : command.seeds()) names.add(SeedName.parse(name, defaultPort));
-        provided.set(names, command.isComplete(), command.coldStartTimeoutNanos(), hasJoined());
-    }
+        provided.set(command, names -> names.stream().map(name -> SeedName.parse(name, defaultPort)).toList(), hasJoined()); }
+
+/** Passes on the addresses of each complete listing that includes this node. */
+void onListing(Consumer<Set<Address>> listener) { provided.onListing(listener); }
+
+boolean mayBeListed(Address address) { return provided.mayList(address); }
+
+/** Handles a process with another key, certificate or cluster name. If it is a seed, this is no cold start. */
+void onMismatch(Address peer) {
+long untilNanos = context.nowNanos + MISMATCH_RETRIES * context.settings.seedRetryNanos();
+boolean isConfigured = context.nowNanos < awaitUntilNanos && !isLive(peer) && seeds.stream().anyMatch(seed -> seed.configured && seed.addresses.contains(peer));
+if (isConfigured) awaitUntilNanos = Math.max(awaitUntilNanos, untilNanos);
+if (!provided.keepAwaiting(peer, untilNanos) && !isConfigured) return;
+mismatchUntilNanos = untilNanos;
+mismatch = "the seed " + peer + " runs with another key, certificate, cluster name or version: correct that, or stop it"; }
+
+/** Returns why this node will not assume a cold start however long it waits; empty if it will. */
+String coldStartBlocker(long nowNanos) {
+if (nowNanos < mismatchUntilNanos) return mismatch;
+return provided.awaitsReadySeed() ? "the seed provider lists ready peers that do not answer: check the network and the port, and that it lists only members" : ""; }
 
     void onProvidedSeedsDue() {
         provided.onRetryDue();

@@ -50,7 +50,7 @@ final class SuspicionTracker {
     SuspicionTracker(MembershipContext context, MemberList memberList) {
         this.context = context;
         this.memberList = memberList;
-        prober = new Prober(context, this);
+        prober = new Prober(context, this, memberList.departures);
     }
 
     // ---- starting and confirming suspicions ----

@@ -97,7 +97,7 @@ final class Streams {
     private boolean refuse(Stream stream, Refusal reason, boolean byPeer) {
         if (!byPeer) write(stream, reason.frame());
         context.effects.add(
-                new Effect.Publish(new PeerRefused(stream.remote, !stream.isAccepted(), stream.peer, reason, byPeer)));
+                new Effect.Publish(new PeerRefused(stream.remote, !stream.isAccepted(), stream.peer, reason, byPeer))); if (!stream.isAccepted()) context.host.onMismatch(stream.remote);
         stream.isRefused = true;
         finish(stream.id);
         return false;
@@ -312,7 +312,10 @@ final class Streams {
         if (stream.isAccepted()) accepted--;
         untrimmed.remove(stream);
         context.addIncompleteBytes(-stream.frames.bufferedBytes());
-        if (!stream.isClosed) end(stream, reason);
+        if (stream.isClosed) return;
+// The driver closes a stream by itself only if TLS has failed.
+if (reason == CloseReason.LOCAL && !stream.isAccepted()) context.host.onMismatch(stream.remote);
+end(stream, reason);
     }
 
     private void end(Stream stream, CloseReason reason) {

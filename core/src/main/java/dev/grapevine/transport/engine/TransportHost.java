@@ -64,4 +64,7 @@ public interface TransportHost {
     default boolean isMember() {
         return false;
     }
+
+/** Notes that the process at this address has another key, certificate, cluster name or version. Must send nothing. */
+default void onMismatch(Address peer) {}
 }
