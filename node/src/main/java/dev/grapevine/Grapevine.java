@@ -132,7 +132,14 @@ public final class Grapevine implements AutoCloseable {
         this.replica = new Replica(name, driver, machine.state(), listeners);
         this.state = new ReplicatedState(replica, resources.store(), decodingFailures);
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
-        this.rings = new RingRegistry(name, driver, resources.store());
+        this.rings = new RingRegistry(
+                name,
+                driver,
+                resources.store(),
+                config.arbiter == null
+                        ? null
+                        : new ArbiterCalls(config.arbiter, config.cluster, driver, discovery.blocking()));
+        router.health().watchRings(rings::healthReasons);
         RpcDispatcher handlers =
                 new RpcDispatcher(driver, rings, machine.settings().protocols().bufferBytes());
         this.topics = new PublishBuffer(

@@ -33,6 +33,7 @@ final class HealthMonitor {
     private boolean havePathsChanged;
     private volatile Supplier<String> providerProblems = () -> "";
     private volatile String refusal = ""; // the last on a connection that this node opened, since it last gained a peer
+    private volatile Supplier<List<Reason>> ringReasons = List::of;
     private volatile long currentAsOfNanos;
     private volatile @Nullable Member conflicting;
     private volatile @Nullable Reason disconnected;
@@ -50,6 +51,11 @@ final class HealthMonitor {
     /** Sets the source of what is wrong with the seed providers; it must be thread-safe, and empty if nothing is. */
     void explainNotJoined(Supplier<String> providerProblems) {
         this.providerProblems = providerProblems;
+    }
+
+    /** Sets the source of what is wrong with the rings; it must be thread-safe. */
+    void watchRings(Supplier<List<Reason>> ringReasons) {
+        this.ringReasons = ringReasons;
     }
 
     void onEvent(Event event) {
@@ -81,8 +87,9 @@ final class HealthMonitor {
         havePathsChanged = false;
     }
 
-    private @Nullable Reason disconnected(Membership membership) { String blocker = membership.coldStartBlocker();
-if (!blocker.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(blocker);
+    private @Nullable Reason disconnected(Membership membership) {
+        String blocker = membership.coldStartBlocker();
+        if (!blocker.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(blocker);
         if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
         if (membership.isJoining()) return HealthReasons.NOT_JOINED;
         return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;
@@ -117,6 +124,7 @@ if (!blocker.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noCold
         if (reason != null) reasons.add(refused.isEmpty() ? reason : new Reason(reason.kind(), List.of(), refused));
         if (tls != null) reasons.addAll(tls.reasons());
         if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
+        reasons.addAll(ringReasons.get());
         String name = unresolvedName.get();
         if (name != null) reasons.add(HealthReasons.unresolved(name));
         List<PathStatus> paths = degradedPaths;

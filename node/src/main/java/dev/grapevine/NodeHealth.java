@@ -37,6 +37,10 @@ public record NodeHealth(List<Reason> reasons, Duration staleness) {
         ISOLATED,
         /** The {@link NodeHealth#staleness} exceeds five probe intervals and five seconds. */
         STATE_LAGGING,
+        /** A ring that this node takes part in gives it no keys: it is starting, or has lost its quorum. */
+        RING_UNAVAILABLE,
+        /** Calls of the {@link Arbiter} fail, so an exclusive ring stops if a member goes missing. */
+        ARBITER_FAILING,
         /** The node's own TLS settings refuse its certificate, for example because it has expired. */
         CERTIFICATE_INVALID,
         /** The node's certificate has less than a fifth of its lifetime left, and less than 30 days. */

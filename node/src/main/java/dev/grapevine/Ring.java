@@ -7,6 +7,7 @@ import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.ring.RingMembers;
+import dev.grapevine.ring.RingSettings;
 import dev.grapevine.ring.Slots;
 import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.runtime.Driver;
@@ -59,7 +60,7 @@ public final class Ring {
         this.driver = driver;
         listeners = new RingListeners(name, id, driver);
         state = new State(
-                new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", ""), Deadline.PAST);
+                new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", "", ""), Deadline.PAST);
     }
 
     /** Limits the name to that of a method, which {@link RpcMethod#requestOwner} needs. */
@@ -76,8 +77,12 @@ public final class Ring {
         return Slots.of(key, ringId);
     }
 
-    void open() {
-        if (!driver.post(new RingCommand.Open(name, options.settings()))
+    Optional<String> arbiterError() {
+        return Optional.of(state.ring.arbiterError()).filter(error -> !error.isEmpty());
+    }
+
+    void open(RingSettings settings) {
+        if (!driver.post(new RingCommand.Open(name, settings))
                 && !driver.closed().isDone())
             throw new RejectedException(
                     RejectionReason.OVERLOADED, "cannot open ring " + name + ": command queue is full");

@@ -1,9 +1,13 @@
 package dev.grapevine;
 
+import dev.grapevine.ring.ArbiterUse;
+import dev.grapevine.ring.LeaseTime;
 import dev.grapevine.ring.RingSettings;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +29,8 @@ public final class RingOptions {
     /**
      * Returns the options of an exclusive ring: a key has an owner only while a quorum, a majority of the expected members,
      * renews its lease. The ring may have more members than expected; then {@code expectedMembers} of them vote, and at most
-     * 25. Use the same number on every member. If the numbers differ, the highest applies.
+     * 25. Use the same number on every member. If the numbers differ, the highest applies. With an {@link
+     * Grapevine.Builder#arbiter arbiter}, the ring also runs with fewer members.
      *
      * @param expectedMembers the normal size of the ring, not the majority of it; {@code 1..16383}
      * @throws IllegalArgumentException if it is outside that range
@@ -33,7 +38,7 @@ public final class RingOptions {
     public static RingOptions exclusive(int expectedMembers) {
         if (expectedMembers < 1)
             throw new IllegalArgumentException("expectedMembers must be at least 1: " + expectedMembers);
-        return new RingOptions(new RingSettings(expectedMembers, "", ""));
+        return new RingOptions(RingSettings.of(expectedMembers));
     }
 
     /**
@@ -45,7 +50,46 @@ public final class RingOptions {
     public RingOptions withTag(String key, String value) {
         Objects.requireNonNull(value, "tag value must not be null");
         RingRegistry.validateTags(Map.of(key, value));
-        return new RingOptions(new RingSettings(settings.expected(), key, value));
+        return new RingOptions(
+                new RingSettings(settings.expected(), key, value, settings.leaseTime(), settings.arbiter()));
+    }
+
+    /**
+     * Returns a copy with another lease time; the default is 4 s. The node keeps its keys through a pause of up to half
+     * of it, and after a crash they have no owner for 1.1 times as long. Members may differ in it.
+     *
+     * @param time from a second to five minutes
+     * @throws IllegalArgumentException if it is outside that range, or the ring is not exclusive
+     */
+    public RingOptions withLeaseTime(Duration time) {
+        requireExclusive("a lease time");
+        long millis = TimeUnit.MILLISECONDS.convert(time);
+        if (millis < LeaseTime.MIN_MILLIS || millis > LeaseTime.MAX_MILLIS)
+            throw new IllegalArgumentException("the lease time must be from 1 s to 5 min: " + time);
+        return new RingOptions(new RingSettings(
+                settings.expected(),
+                settings.tagKey(),
+                settings.tagValue(),
+                new LeaseTime((int) millis),
+                settings.arbiter()));
+    }
+
+    /**
+     * Returns a copy with which the ring stops whenever its voters cannot reach the {@link Arbiter}, even while all
+     * members are connected. In return it never has two owners even if all its pods are cut off together and force-deleted,
+     * and new pods take over without waiting for the old ones to be deleted. The node must have an arbiter.
+     *
+     * @throws IllegalArgumentException if the ring is not exclusive
+     */
+    public RingOptions withArbiterRequired() {
+        requireExclusive("an arbiter");
+        return new RingOptions(settings.withArbiter(ArbiterUse.ALWAYS));
+    }
+
+    private void requireExclusive(String option) {
+        if (settings.expected() == 0)
+            throw new IllegalArgumentException(
+                    "only an exclusive ring has " + option + ": start from RingOptions.exclusive");
     }
 
     /** Returns the normal size of an exclusive ring; empty if the ring is not exclusive. */
@@ -71,6 +115,11 @@ public final class RingOptions {
     @Override
     public String toString() {
         return (settings.expected() == 0 ? "RingOptions.DEFAULT" : "RingOptions.exclusive(" + settings.expected() + ")")
+                + (settings.leaseTime().equals(LeaseTime.DEFAULT)
+                        ? ""
+                        : ".withLeaseTime(Duration.ofMillis("
+                                + settings.leaseTime().millis() + "))")
+                + (settings.arbiter() == ArbiterUse.ALWAYS ? ".withArbiterRequired()" : "")
                 + (settings.tagKey().isEmpty()
                         ? ""
                         : ".withTag(\"" + settings.tagKey() + "\", \"" + settings.tagValue() + "\")");

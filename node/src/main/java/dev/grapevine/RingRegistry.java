@@ -3,19 +3,23 @@ package dev.grapevine;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.ring.ArbiterUse;
 import dev.grapevine.ring.Deadline;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.ring.RingMembers;
+import dev.grapevine.ring.RingSettings;
 import dev.grapevine.runtime.Driver;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,12 +34,14 @@ final class RingRegistry {
     private final String node;
     private final Driver driver;
     private final @Nullable NodeStore store;
+    private final @Nullable ArbiterCalls arbiter;
     private final Map<String, Ring> rings = new ConcurrentSkipListMap<>(); // read without the lock
     private final Map<String, List<String>> logged = new ConcurrentHashMap<>(); // by ring
     private final Set<String> logChecks = ConcurrentHashMap.newKeySet(); // rings with a scheduled check
     private @Nullable CompletableFuture<Void> handOff; // guarded by this
 
-    RingRegistry(String node, Driver driver, @Nullable NodeStore store) {
+    RingRegistry(String node, Driver driver, @Nullable NodeStore store, @Nullable ArbiterCalls arbiter) {
+        this.arbiter = arbiter;
         this.node = node;
         this.driver = driver;
         this.store = store;
@@ -81,10 +87,18 @@ final class RingRegistry {
                     RejectionReason.LIMIT_EXCEEDED,
                     "cannot open ring " + name + ": a node can open at most " + rings.size()
                             + " rings; use several keys of one ring instead");
+        RingSettings settings = options.settings();
+        if (settings.arbiter() == ArbiterUse.ALWAYS && arbiter == null)
+            throw new RejectedException(
+                    RejectionReason.UNSUPPORTED,
+                    "cannot open ring " + name + " with " + options + ": set an arbiter on the node's builder");
         Ring ring = new Ring(name, options, driver);
         rings.put(name, ring); // before the machine's first event for it
         try {
-            ring.open();
+            ring.open(
+                    arbiter != null && settings.arbiter() == ArbiterUse.NEVER
+                            ? settings.withArbiter(ArbiterUse.WHEN_NEEDED)
+                            : settings);
         } catch (RuntimeException e) {
             rings.remove(name);
             throw e;
@@ -111,6 +125,8 @@ final class RingRegistry {
                 Ring ring = rings.get(name);
                 if (ring != null) ring.onRenewed(until);
             }
+            case RingEvent.CallArbiter call ->
+                driver.executor().execute(() -> Objects.requireNonNull(arbiter).start(call));
             case RingEvent.PersistToken(long token) -> driver.executor().execute(() -> confirmWhenFlushed(token));
         }
     }
@@ -122,8 +138,29 @@ final class RingRegistry {
     }
 
     private static List<String> problems(Ring ring) {
-        return Stream.concat(ring.unavailableReason().stream(), ring.configWarning().stream())
+        return Stream.of(ring.unavailableReason(), ring.configWarning(), ring.arbiterError())
+                .flatMap(Optional::stream)
                 .toList();
+    }
+
+    /** Returns what the rings add to the node's health. Does not block. */
+    List<NodeHealth.Reason> healthReasons() {
+        if (rings.isEmpty()) return List.of();
+        return Stream.concat(
+                        reason(NodeHealth.Kind.RING_UNAVAILABLE, Ring::unavailableReason),
+                        reason(NodeHealth.Kind.ARBITER_FAILING, Ring::arbiterError))
+                .toList();
+    }
+
+    private Stream<NodeHealth.Reason> reason(NodeHealth.Kind kind, Function<Ring, Optional<String>> problem) {
+        List<String> problems = rings.values().stream()
+                .map(problem)
+                .flatMap(Optional::stream)
+                .distinct()
+                .toList();
+        return problems.isEmpty()
+                ? Stream.of()
+                : Stream.of(new NodeHealth.Reason(kind, List.of(), String.join("; ", problems)));
     }
 
     private void scheduleLog(Ring ring) {

@@ -24,7 +24,7 @@ final class SeedDiscovery implements SeedPoller.Host {
     private final String cluster;
     private final String name;
     private final long coldStartTimeoutNanos;
-    private final boolean isSimulated;
+    private final BlockingCalls blocking;
     private final boolean needsPorts;
     private final NodeMachine machine;
     private final Driver driver;
@@ -38,7 +38,7 @@ final class SeedDiscovery implements SeedPoller.Host {
         this.cluster = config.cluster;
         this.name = config.name;
         this.coldStartTimeoutNanos = TimeUnit.NANOSECONDS.convert(config.coldStartTimeout);
-        this.isSimulated = isSimulated;
+        this.blocking = new BlockingCalls(name, isSimulated);
         this.needsPorts = config.bind.port() == 0 && !isSimulated;
         this.machine = machine;
         this.driver = driver;
@@ -48,7 +48,8 @@ final class SeedDiscovery implements SeedPoller.Host {
                 .map(provider -> new SeedPoller(provider, name, driver, this, log))
                 .toList();
         if (pollers.isEmpty()) return;
-router.onJoinOrFailure(() -> pollers.forEach(SeedPoller::pollSoon)); onAnswer(); // from now on the node does not look like one without seeds
+        router.onJoinOrFailure(() -> pollers.forEach(SeedPoller::pollSoon));
+        onAnswer(); // from now on the node does not look like one without seeds
     }
 
     /** Starts polling. Idempotent. */
@@ -79,7 +80,7 @@ router.onJoinOrFailure(() -> pollers.forEach(SeedPoller::pollSoon)); onAnswer();
         CompletableFuture<Boolean> done = CompletableFuture.allOf(
                         pollers.stream().map(SeedPoller::deregister).toArray(CompletableFuture<?>[]::new))
                 .thenApply(nothing -> true);
-        if (isSimulated) return;
+        if (blocking.isSimulated()) return;
         if (!done.completeOnTimeout(false, DEREGISTER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join())
             log.warn("{}: a seed provider did not deregister the node within {} s", name, DEREGISTER_TIMEOUT_SECONDS);
@@ -88,12 +89,26 @@ router.onJoinOrFailure(() -> pollers.forEach(SeedPoller::pollSoon)); onAnswer();
     @Override
     public synchronized void onAnswer() {
         SortedSet<String> union = new TreeSet<>();
-        SortedSet<String> ready = new TreeSet<>(); SortedSet<String> running = new TreeSet<>();
-boolean isComplete = true; boolean isCurrent = true;
-for (SeedPoller poller : pollers) { isCurrent &= poller.isCurrent(); Listing listing = poller.listing(); isComplete &= listing != null;
-if (listing == null) continue;
-union.addAll(listing.seeds()); ready.addAll(listing.ready()); if (listing.isComplete()) running.addAll(listing.seeds()); }
-ProvideSeeds command = new ProvideSeeds(List.copyOf(union), List.copyOf(ready), List.copyOf(running), isComplete, isCurrent, coldStartTimeoutNanos);
+        SortedSet<String> ready = new TreeSet<>();
+        SortedSet<String> running = new TreeSet<>();
+        boolean isComplete = true;
+        boolean isCurrent = true;
+        for (SeedPoller poller : pollers) {
+            isCurrent &= poller.isCurrent();
+            Listing listing = poller.listing();
+            isComplete &= listing != null;
+            if (listing == null) continue;
+            union.addAll(listing.seeds());
+            ready.addAll(listing.ready());
+            if (listing.isComplete()) running.addAll(listing.seeds());
+        }
+        ProvideSeeds command = new ProvideSeeds(
+                List.copyOf(union),
+                List.copyOf(ready),
+                List.copyOf(running),
+                isComplete,
+                isCurrent,
+                coldStartTimeoutNanos);
         if (!command.equals(submitted)) driver.submit(() -> command, result -> {});
         submitted = command;
     }
@@ -114,12 +129,12 @@ ProvideSeeds command = new ProvideSeeds(List.copyOf(union), List.copyOf(ready), 
         return needsPorts;
     }
 
-    // A thread of its own, so that a provider that hangs can be interrupted.
     @Override
     public @Nullable Thread spawn(Runnable task) {
-        if (!isSimulated)
-            return Thread.ofPlatform().daemon().name(name + "-seed-provider").start(task);
-        task.run();
-        return null;
+        return blocking.spawn("seed-provider", task);
+    }
+
+    BlockingCalls blocking() {
+        return blocking;
     }
 }

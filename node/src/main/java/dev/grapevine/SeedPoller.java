@@ -1,13 +1,13 @@
 package dev.grapevine;
 
-import java.util.Set;
-import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.SeedProvider.Context;
+import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.runtime.Driver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -49,10 +49,13 @@ final class SeedPoller {
     private final List<CompletableFuture<Void>> calls = new ArrayList<>(); // guarded by this, like those below
     private @Nullable Context lastContext;
     private boolean isStopped;
-    private int polls; private boolean isPollDue; private @Nullable CompletableFuture<Void> pause;
+    private int polls;
+    private boolean isPollDue;
+    private @Nullable CompletableFuture<Void> pause;
     private long nextWarningNanos = Long.MIN_VALUE;
     private boolean hasWarned;
-    private volatile @Nullable Listing listing; private volatile boolean isCurrent;
+    private volatile @Nullable Listing listing;
+    private volatile boolean isCurrent;
     private volatile @Nullable String problem = "has not answered yet";
 
     SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, Logger log) {
@@ -68,18 +71,25 @@ final class SeedPoller {
 
     /** Returns the latest answer; null before the first. */
     @Nullable
-    Listing listing() { return listing; }
+    Listing listing() {
+        return listing;
+    }
 
-/** Returns whether the last poll has brought that answer. */
-boolean isCurrent() { return isCurrent; }
+    /** Returns whether the last poll has brought that answer. */
+    boolean isCurrent() {
+        return isCurrent;
+    }
 
-/**
+    /**
      * Shortens the present pause after a member has joined or failed, so that even a short-lived one is seen listed and
      * then dropped. The members of a larger cluster poll often enough between them.
      */
-synchronized void pollSoon() { Listing last = listing;
-if (last == null || !last.isComplete() || !isCurrent || intervals() > 1) return;
-isPollDue = true; if (pause != null) pause.completeOnTimeout(null, intervalNanos / MEMBERS_PER_INTERVAL, TimeUnit.NANOSECONDS); }
+    synchronized void pollSoon() {
+        Listing last = listing;
+        if (last == null || !last.isComplete() || !isCurrent || intervals() > 1) return;
+        isPollDue = true;
+        if (pause != null) pause.completeOnTimeout(null, intervalNanos / MEMBERS_PER_INTERVAL, TimeUnit.NANOSECONDS);
+    }
 
     /** Describes what is wrong with the latest poll; null if nothing is. */
     @Nullable
@@ -99,7 +109,8 @@ isPollDue = true; if (pause != null) pause.completeOnTimeout(null, intervalNanos
             calls.removeIf(CompletableFuture::isDone);
             mayCall = calls.size() < MAX_CALLS;
             if (mayCall) calls.add(returned);
-            lastContext = context; isPollDue = false;
+            lastContext = context;
+            isPollDue = false;
         }
         Thread thread = mayCall ? host.spawn(() -> call(context, answer, returned)) : null;
         answer.copy()
@@ -110,10 +121,12 @@ isPollDue = true; if (pause != null) pause.completeOnTimeout(null, intervalNanos
                             boolean isLate = error instanceof TimeoutException;
                             if (isLate && thread != null) thread.interrupt();
                             if (hasStopped()) return;
-                            pause(intervals, 1); isCurrent = error == null;
+                            pause(intervals, 1);
+                            isCurrent = error == null;
                             if (isLate) report("did not answer within " + TIMEOUT_SECONDS + " s");
-                            else if (error != null) report("failed: " + describe(error.getCause()));
-                            else onAnswer(found); host.onAnswer();
+                            else if (error != null) report("failed: " + BlockingCalls.describe(error.getCause()));
+                            else onAnswer(found);
+                            host.onAnswer();
                         },
                         driver.executor());
     }
@@ -126,13 +139,6 @@ isPollDue = true; if (pause != null) pause.completeOnTimeout(null, intervalNanos
         } finally {
             returned.complete(null);
         }
-    }
-
-    static String describe(@Nullable Throwable error) {
-        String text = String.valueOf(error);
-        Throwable cause = error == null ? null : error.getCause();
-        if (cause != null && !text.contains(String.valueOf(cause.getMessage()))) text += ", caused by " + cause;
-        return text.replaceAll("\\s*\\R\\s*", " ");
     }
 
     private void onAnswer(Listing found) {
@@ -148,7 +154,14 @@ isPollDue = true; if (pause != null) pause.completeOnTimeout(null, intervalNanos
         if (host.needsPorts() && valid.removeIf(seed -> !SeedParser.hasPort(seed)))
             error = "seed without a port, which it needs since this node binds an ephemeral port";
         isCurrent = error == null || !valid.isEmpty();
-if (isCurrent) listing = new Listing(valid, found.ready().stream().map(String::strip).filter(Set.copyOf(valid)::contains).toList(), found.isComplete());
+        if (isCurrent)
+            listing = new Listing(
+                    valid,
+                    found.ready().stream()
+                            .map(String::strip)
+                            .filter(Set.copyOf(valid)::contains)
+                            .toList(),
+                    found.isComplete());
         if (error != null) report("returned an unusable entry: " + error);
         else report(valid.isEmpty() ? "lists no seeds" : null);
     }
@@ -170,8 +183,9 @@ if (isCurrent) listing = new Listing(valid, found.ready().stream().map(String::s
     }
 
     /** Waits one interval at a time, so that a node that loses its large cluster polls again soon. */
-    private synchronized void pause(int intervals, int elapsed) { pause = driver.promise(); pause
-                .completeOnTimeout(null, nextPauseNanos(), TimeUnit.NANOSECONDS)
+    private synchronized void pause(int intervals, int elapsed) {
+        pause = driver.promise();
+        pause.completeOnTimeout(null, nextPauseNanos(), TimeUnit.NANOSECONDS)
                 .thenRunAsync(
                         () -> {
                             if (hasStopped()) return;
@@ -203,7 +217,11 @@ if (isCurrent) listing = new Listing(valid, found.ready().stream().map(String::s
                     try {
                         provider.deregister(context);
                     } catch (Exception e) {
-                        log.warn("{}: {} failed to deregister the node: {}", nodeName, description, describe(e));
+                        log.warn(
+                                "{}: {} failed to deregister the node: {}",
+                                nodeName,
+                                description,
+                                BlockingCalls.describe(e));
                     } finally {
                         done.complete(null);
                     }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param seats the number of voters that the ring should have; a lease takes a majority of it
  * @param lastLeaver the last member that gave up a seat; empty for none. Its name breaks a tie in a {@link Recovery}
  * @param entries the members that may hold a lease, sorted by name
+ * @param rivals the processes without an entry that the arbiter would still allow a {@link Takeover}, or {@link #ANYONE}
  */
 record Configuration(
         long epoch,
@@ -25,10 +26,14 @@ record Configuration(
         int seats,
         List<Process> voters,
         String lastLeaver,
-        List<Entry> entries)
+        List<Entry> entries,
+        List<Long> rivals)
         implements Encodable {
     /** The configuration of a node that knows none. */
-    static final Configuration NONE = new Configuration(0, 0, 0, 1, List.of(), "", List.of());
+    static final Configuration NONE = new Configuration(0, 0, 0, 1, List.of(), "", List.of(), List.of());
+
+    /** The {@link #rivals} of a ring that must not run without its arbiter. */
+    static final List<Long> ANYONE = List.of(0L);
 
     /** Every member renews its lease with every voter, so their number is limited. */
     static final int MAX_SEATS = 25;
@@ -51,12 +56,11 @@ record Configuration(
     /**
      * A member that may hold a lease.
      *
-     * @param expected its {@link RingSettings#expected}
      * @param since the epoch in which it entered or last raised its weight; see {@link Handoff}
      * @param released the last epoch for which it has released the slots of others
      */
-    record Entry(Process process, int weight, int expected, long since, long released) {
-        private static final Entry PROTOTYPE = new Entry(Process.PROTOTYPE, 0, 1, 0, 0);
+    record Entry(Process process, int weight, Attributes attributes, long since, long released) {
+        private static final Entry PROTOTYPE = new Entry(Process.PROTOTYPE, 0, Attributes.PROTOTYPE, 0, 0);
 
         long id() {
             return process.id();
@@ -66,11 +70,15 @@ record Configuration(
             return process.name();
         }
 
+        LeaseTime leaseTime() {
+            return attributes.leaseTime();
+        }
+
         private Entry visitFields(Fields f, long epoch) {
             return new Entry(
                     process.visitFields(f),
                     f.varint(weight, 0, OpenRing.MAX_WEIGHT),
-                    f.varint(expected, 1, OpenRing.MAX_EXPECTED),
+                    attributes.visitFields(f),
                     epoch - f.varint(epoch - since, 0, epoch),
                     epoch - f.varint(epoch - released, 0, epoch));
         }
@@ -83,6 +91,24 @@ record Configuration(
     /** Returns the number of voters for a ring of this expected size. */
     static int seatsFor(int expected) {
         return Math.min(expected, MAX_SEATS);
+    }
+
+    /** Returns whether all of these have an arbiter, so that it replaces the majority of the expected members. */
+    static boolean haveArbiter(List<Entry> entries) {
+        return entries.stream().allMatch(entry -> entry.attributes.arbiter() != ArbiterUse.NEVER);
+    }
+
+    /** Returns whether being in touch with each other tells these members nothing: one fault can cut them all off. */
+    static boolean alwaysNeedArbiter(List<Entry> entries) {
+        return haveArbiter(entries)
+                && (entries.stream().anyMatch(entry -> entry.attributes.arbiter() == ArbiterUse.ALWAYS)
+                        || entries.stream()
+                                .skip(1)
+                                .allMatch(entry -> entry.attributes.sharesHostWith(entries.getFirst().attributes)));
+    }
+
+    LeaseTime longestLease() {
+        return entries.stream().map(Entry::leaseTime).reduce(new LeaseTime(LeaseTime.MIN_MILLIS), LeaseTime::max);
     }
 
     /** Returns how many voters choose the next configuration. */
@@ -127,7 +153,8 @@ record Configuration(
                         MAX_ENTRIES,
                         14,
                         Entry.PROTOTYPE,
-                        (entry, fields) -> entry.visitFields(fields, visitedEpoch)));
+                        (entry, fields) -> entry.visitFields(fields, visitedEpoch)),
+                RingMessage.ids(rivals, f));
         if (f.isReading()) f.check(visited.voters.size() <= visited.seats && visited.isSorted());
         return visited;
     }

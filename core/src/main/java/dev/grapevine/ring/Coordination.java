@@ -26,6 +26,16 @@ sealed interface Coordination permits LeaseCoordination, PeerCoordination {
         return false;
     }
 
+    default void onArbiterResult(RingCommand.ArbiterResult result, long nowNanos) {}
+
+    /** Returns why the arbiter does not work; empty if it does, or this node does not need it. */
+    default String arbiterError() {
+        return "";
+    }
+
+    /** Returns how often this node has lost all its keys because it was silent. */
+    int flaps();
+
     /** Does whatever is due, after any input. */
     void advance(Goal goal, RingMembers members, RingContext context);
 

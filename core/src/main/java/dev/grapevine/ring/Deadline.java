@@ -18,4 +18,18 @@ public record Deadline(long nanos, long epochMillis) {
     public boolean hasPassed(long nowNanos, long nowEpochMillis) {
         return nowNanos >= nanos || nowEpochMillis >= epochMillis;
     }
+
+    Deadline plus(long durationNanos) {
+        return new Deadline(nanos + durationNanos, epochMillis + durationNanos / 1_000_000);
+    }
+
+    /** Returns the later one by the monotonic clock. */
+    Deadline max(Deadline other) {
+        return nanos >= other.nanos ? this : other;
+    }
+
+    /** Returns a deadline that passes as soon as either does. */
+    Deadline min(Deadline other) {
+        return new Deadline(Math.min(nanos, other.nanos), Math.min(epochMillis, other.epochMillis));
+    }
 }

@@ -10,35 +10,25 @@ import java.util.Comparator;
  * majority of the voters then granted, so it ends before any of those voters considers it expired.
  */
 final class Lease {
-    private static final long MS = 1_000_000;
+    static final long RETRY_NANOS = 250_000_000;
 
-    /** How long a lease lasts for its holder. */
-    static final long DURATION_NANOS = 4_000 * MS;
-
-    /** How long it lasts for a voter, whose clock may therefore run up to 10 % faster than the holder's. */
-    static final long PROMISE_NANOS = DURATION_NANOS * 11 / 10;
-
-    static final long RENEW_NANOS = 1_000 * MS;
-    static final long RETRY_NANOS = 250 * MS;
-
-    /** A process that has been silent for this long has missed a renewal. */
-    static final long OVERDUE_NANOS = RENEW_NANOS + RETRY_NANOS;
-
-    private static final long CONTACT_NANOS = 2 * RENEW_NANOS + RETRY_NANOS; // survives one lost renewal
-
-    /** A renewal in flight, and the lease that it asks for. */
-    private record Round(int number, Deadline until) {}
+    /** A renewal in flight. */
+    private record Round(int number, Deadline sent) {}
 
     private final ArrayDeque<Round> rounds = new ArrayDeque<>();
+    private final LeaseTime time;
     private int nextRound;
     private Configuration configuration = Configuration.NONE;
     private Deadline[] granted = {}; // by seat
+    private Deadline[] usable = {}; // by seat: the part of the grant that is within the voter's term
+    private int[] nonces = {}; // by seat
     private long[] heardNanos = {}; // by seat
     private long[] roundTripNanos = {}; // by seat: the last one measured
     private Deadline until = Deadline.PAST;
 
     /** @param firstRound random, so that a response to an earlier process at this address matches no round */
-    Lease(int firstRound) {
+    Lease(LeaseTime time, int firstRound) {
+        this.time = time;
         nextRound = firstRound;
     }
 
@@ -50,13 +40,18 @@ final class Lease {
         long[] heardBefore = heardNanos;
         long roundTripBefore = roundTripNanos();
         granted = new Deadline[next.voters().size()];
+        usable = new Deadline[granted.length];
+        int[] noncesBefore = nonces;
+        nonces = new int[granted.length];
         heardNanos = new long[granted.length];
         roundTripNanos = new long[granted.length];
         Arrays.fill(roundTripNanos, roundTripBefore);
         for (int seat = 0; seat < granted.length; seat++) {
             int before = previous.seatOf(next.voters().get(seat).id());
             granted[seat] = Deadline.PAST;
-            heardNanos[seat] = before < 0 ? -CONTACT_NANOS : heardBefore[before];
+            usable[seat] = Deadline.PAST;
+            nonces[seat] = before < 0 ? 0 : noncesBefore[before];
+            heardNanos[seat] = before < 0 ? -time.contactNanos() : heardBefore[before];
         }
     }
 
@@ -65,36 +60,52 @@ final class Lease {
         until = Deadline.PAST;
         rounds.clear();
         Arrays.fill(granted, Deadline.PAST);
+        Arrays.fill(usable, Deadline.PAST);
     }
 
     /** Starts a renewal and returns its number. */
     int startRound(RingContext context) {
-        while (!rounds.isEmpty() && context.hasPassed(rounds.getFirst().until())) rounds.removeFirst();
-        rounds.add(new Round(nextRound, context.after(DURATION_NANOS)));
+        while (!rounds.isEmpty() && context.hasPassed(rounds.getFirst().sent().plus(time.durationNanos())))
+            rounds.removeFirst();
+        rounds.add(new Round(nextRound, context.after(0)));
         return nextRound++;
+    }
+
+    int lastRound() {
+        return nextRound - 1;
+    }
+
+    /** Returns when a recent renewal was started; {@link Deadline#PAST} for any other number. */
+    Deadline sentAt(int number) {
+        for (Round round : rounds) if (round.number() == number) return round.sent();
+        return Deadline.PAST;
+    }
+
+    int nonce(int seat) {
+        return nonces[seat];
     }
 
     void onRenewal(Renewal renewal, long nowNanos) {
         int seat = configuration.seatOf(renewal.process());
-        if (seat < 0) return;
-        for (Round round : rounds) {
-            if (round.number() != renewal.round()) continue;
-            heardNanos[seat] = nowNanos;
-            roundTripNanos[seat] = nowNanos - (round.until().nanos() - DURATION_NANOS);
-            if (renewal.isGranted()
-                    && renewal.epoch() >= configuration.votersEpoch()
-                    && round.until().nanos() > granted[seat].nanos()) {
-                granted[seat] = round.until();
-                Deadline extended = grantedBy(configuration.leaseQuorum());
-                if (extended.nanos() > until.nanos()) until = extended;
-            }
-        }
+        Deadline sent = sentAt(renewal.round());
+        if (seat < 0 || sent.equals(Deadline.PAST)) return;
+        heardNanos[seat] = nowNanos;
+        roundTripNanos[seat] = nowNanos - sent.nanos();
+        nonces[seat] = renewal.nonce();
+        if (!renewal.isGranted() || renewal.epoch() < configuration.votersEpoch()) return;
+        granted[seat] = granted[seat].max(sent.plus(time.durationNanos()));
+        usable[seat] = usable[seat].max(sent.plus(Math.min(time.millis(), renewal.maxMillis()) * 1_000_000L));
+        until = until.max(reachedBy(configuration.leaseQuorum(), usable));
     }
 
     /** Returns until when this many of the present voters have granted the lease. */
     Deadline grantedBy(int voters) {
-        if (voters > granted.length) return Deadline.PAST;
-        Deadline[] sorted = granted.clone();
+        return reachedBy(voters, granted);
+    }
+
+    private static Deadline reachedBy(int voters, Deadline[] bySeat) {
+        if (voters > bySeat.length) return Deadline.PAST;
+        Deadline[] sorted = bySeat.clone();
         Arrays.sort(sorted, Comparator.comparingLong(Deadline::nanos));
         return sorted[sorted.length - voters];
     }
@@ -104,6 +115,10 @@ final class Lease {
         long[] sorted = roundTripNanos.clone();
         Arrays.sort(sorted);
         return sorted.length == 0 ? 0 : sorted[sorted.length / 2];
+    }
+
+    LeaseTime time() {
+        return time;
     }
 
     Deadline until() {
@@ -117,11 +132,11 @@ final class Lease {
 
     /** Returns whether this voter has granted a renewal that was sent at or after the given time. */
     boolean hasGranted(int seat, long sinceNanos) {
-        return granted[seat].nanos() >= sinceNanos + DURATION_NANOS;
+        return usable[seat].nanos() >= sinceNanos + time.durationNanos();
     }
 
     boolean isReachable(int seat, long nowNanos) {
-        return nowNanos - heardNanos[seat] < CONTACT_NANOS;
+        return nowNanos - heardNanos[seat] < time.contactNanos();
     }
 
     /** Returns whether enough voters have responded recently to choose a configuration. */

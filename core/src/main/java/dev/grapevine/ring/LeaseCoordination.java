@@ -32,18 +32,22 @@ import org.jspecify.annotations.Nullable;
  * while it holds a {@link Lease} from a majority of them. Safety does not depend on the failure detector.
  *
  * <p>This class connects one node's roles: {@link LeaseHolder}, and if it has a seat, {@link Voter} and {@link Proposer};
- * {@link Recovery} while there is no quorum.
+ * {@link Recovery} while there is no quorum. With an arbiter, a voter also holds a {@link TermLease}.
  */
 final class LeaseCoordination implements Coordination {
     private static final long FETCH_INTERVAL_NANOS = 100_000_000;
 
-    /** How long a node that has given up its vote waits for the new configuration and ignores older ones. */
-    private static final long RECOVERY_TIMEOUT_NANOS = 2 * Lease.PROMISE_NANOS;
+    private static final int MEMBERS_PER_POLL = 25; // larger rings without a quorum read the arbiter less often
 
+    private final RingSettings settings;
+    private final LeaseTime time;
     private final Holdings holdings;
     private final Lease lease;
     private final LeaseHolder holder;
-    private final Recovery recovery = new Recovery();
+    private final ArbiterClient arbiter = new ArbiterClient();
+    private final TermLease term = new TermLease(arbiter);
+    private final Recovery recovery;
+    private Attributes attributes;
     private long process;
     private Configuration configuration = Configuration.NONE;
     private Voter voter;
@@ -66,13 +70,21 @@ final class LeaseCoordination implements Coordination {
     private boolean hasWithdrawn = true;
 
     private long recoveryEpoch; // the last one that this node gave up its vote for
-    private long recoveryUntilNanos;
+    private long recoveryUntilNanos; // until then it waits for that configuration, and ignores older ones
+    private boolean hadEntry; // see PollReply
+    private long echoUntilNanos; // when the term leases have ended that rest on this node's echoes
+    private long recoveringSinceNanos = Long.MAX_VALUE;
+    private int flaps;
 
-    LeaseCoordination(Holdings holdings, RingContext context) {
+    LeaseCoordination(RingSettings settings, Holdings holdings, RingContext context) {
+        this.settings = settings;
+        time = settings.leaseTime();
+        attributes = Attributes.of(settings, context.node().self());
+        recovery = new Recovery(hasArbiter() ? new Takeover(arbiter, time) : null);
         this.holdings = holdings;
         process = context.random().nextLong();
         voter = new Voter(process);
-        lease = new Lease(context.random().nextInt());
+        lease = new Lease(time, context.random().nextInt());
         holder = new LeaseHolder(holdings, lease);
     }
 
@@ -86,18 +98,31 @@ final class LeaseCoordination implements Coordination {
         return recovery.onDeparted(member);
     }
 
+    private boolean hasArbiter() {
+        return settings.arbiter() != ArbiterUse.NEVER;
+    }
+
+    @Override
+    public void onArbiterResult(RingCommand.ArbiterResult result, long nowNanos) {
+        arbiter.onResult(result, nowNanos);
+    }
+
+    @Override
+    public String arbiterError() {
+        return arbiter.error();
+    }
+
+    @Override
+    public int flaps() {
+        return flaps;
+    }
+
     @Override
     public void onMessage(Address from, RingMessage.Body message, RingContext context) {
         long now = context.nowNanos();
         holder.checkLease(context);
         switch (message) {
-            case Renew renew -> {
-                Proposer seated = seated(renew.epoch(), from, context);
-                if (seated != null) seated.onRenew(renew, context);
-                boolean granted =
-                        seated != null && context.ensurePersisted(renew.epoch()) && voter.grant(renew.process(), now);
-                context.send(from, new Renewal(configuration.epoch(), process, renew.round(), granted));
-            }
+            case Renew renew -> onRenew(from, renew, context);
             case Renewal renewal -> {
                 fetchIfNewer(renewal.epoch(), from, context);
                 lease.onRenewal(renewal, now);
@@ -138,6 +163,28 @@ final class LeaseCoordination implements Coordination {
         }
     }
 
+    private void onRenew(Address from, Renew renew, RingContext context) {
+        Proposer seated = seated(renew.epoch(), from, context);
+        if (seated != null) seated.onRenew(renew, context);
+        boolean granted = seated != null
+                && context.ensurePersisted(renew.epoch())
+                && voter.grant(renew.process(), context.nowNanos());
+        if (granted && renew.echo() != 0) {
+            term.onEcho(renew.process(), lease.sentAt(renew.echo()));
+            boolean isDue = renew.process() == process || term.remainingMillis(context) < time.millis();
+            if (isDue && !voter.isUndecided()) term.countEchoes();
+        }
+        context.send(
+                from,
+                new Renewal(
+                        configuration.epoch(),
+                        process,
+                        renew.round(),
+                        granted,
+                        hasArbiter() ? term.remainingMillis(context) : LeaseTime.MAX_MILLIS,
+                        hasArbiter() ? lease.lastRound() : 0));
+    }
+
     /** Returns the proposer if this node votes in that epoch. */
     private @Nullable Proposer seated(long epoch, Address from, RingContext context) {
         fetchIfNewer(epoch, from, context);
@@ -156,7 +203,10 @@ final class LeaseCoordination implements Coordination {
 
     private void adopt(Configuration next, RingContext context) {
         boolean votersChanged = next.votersEpoch() != configuration.votersEpoch();
+        if (hadEntry && next.entry(process) == null && !next.entries().isEmpty()) flaps++;
+        hadEntry = next.entry(process) != null;
         configuration = next;
+        term.onConfiguration(next);
         adoptedNanos = context.nowNanos();
         recoveryUntilNanos = 0;
         recovery.onConfiguration(next);
@@ -183,25 +233,37 @@ final class LeaseCoordination implements Coordination {
         if (poll.nextEpoch() == 0) isBusy |= now < recoveryUntilNanos || recovery.awaitsSeeds(context);
         else if (poll.nextEpoch() != recoveryEpoch) isBusy |= poll.nextEpoch() <= highestToken;
         if (!isBusy && poll.nextEpoch() > recoveryEpoch) {
-            // Under a new id this node is no voter of any earlier configuration, as if it had restarted.
-            process = context.random().nextLong();
-            voter = new Voter(process);
-            takeRoles(context);
+            giveUpVote(context);
             recoveryEpoch = poll.nextEpoch();
-            recoveryUntilNanos = now + RECOVERY_TIMEOUT_NANOS;
+            recoveryUntilNanos = now + time.promiseNanos() + Math.max(time.promiseNanos(), recoveryWaitNanos(now));
         }
-        // A process that has never known a configuration has granted nothing, but its predecessor may have.
-        long waitNanos = configuration.epoch() == 0 ? Math.max(0, Lease.PROMISE_NANOS - now) : Lease.PROMISE_NANOS;
+
         context.send(
                 from,
                 new PollReply(
                         poll.id(),
                         new Process(context.selfName(), process),
                         goal.weight(),
-                        goal.expected(),
+                        attributes,
                         configuration.epoch(),
                         highestToken,
-                        isBusy ? PollReply.BUSY : (int) Math.ceilDiv(waitNanos, 1_000_000)));
+                        isBusy ? PollReply.BUSY : (int) Math.ceilDiv(recoveryWaitNanos(now), 1_000_000),
+                        hadEntry));
+    }
+
+    /** Under a new id this node is no voter of any earlier configuration, as if it had restarted. */
+    private void giveUpVote(RingContext context) {
+        process = context.random().nextLong();
+        voter = new Voter(process);
+        takeRoles(context);
+    }
+
+    private long recoveryWaitNanos(long now) {
+        // A process that has never known a configuration has granted nothing, but its predecessor may have.
+        if (configuration.epoch() == 0) return Math.max(0, time.promiseNanos() - now);
+        return recovery.usesArbiter()
+                ? Math.max(0, echoUntilNanos - now)
+                : time.max(configuration.longestLease()).promiseNanos();
     }
 
     @Override
@@ -209,8 +271,11 @@ final class LeaseCoordination implements Coordination {
     public void advance(Goal goal, RingMembers members, RingContext context) {
         long now = context.nowNanos();
         this.goal = goal;
+        hadEntry &= goal.weight() != ABSENT;
+        if (proposer != null && term.hasEnded()) giveUpVote(context);
         if (members != this.members) {
             this.members = members;
+            attributes = Attributes.of(settings, context.node().self());
             listedOwners = members.owners(listedOwners);
             holder.refreshTable(context);
             if (configuration.epoch() == 0) renewNanos = 0; // one of them may know the configuration
@@ -222,18 +287,33 @@ final class LeaseCoordination implements Coordination {
         boolean isNeeded = holder.hasEntry() || proposer != null;
         boolean isWithdrawing = announcedWeight == ABSENT;
         // The voters evict it by then in any case.
-        withdrawnNanos = isWithdrawing ? Math.min(withdrawnNanos, now + Lease.PROMISE_NANOS) : Long.MAX_VALUE;
+        withdrawnNanos = isWithdrawing ? Math.min(withdrawnNanos, now + time.promiseNanos()) : Long.MAX_VALUE;
         boolean isCutOff =
-                !reachesQuorum && now - adoptedNanos >= Lease.OVERDUE_NANOS; // new voters need time to respond
+                !reachesQuorum && now - adoptedNanos >= time.overdueNanos(); // new voters need time to respond
         hasWithdrawn = isWithdrawing && (!isNeeded || isCutOff || now >= withdrawnNanos);
         if (isNeeded || !isWithdrawing) renew(context);
         else if (now >= Math.min(renewNanos, retryNanos)) {
-            renewNanos = now + Lease.RENEW_NANOS;
+            renewNanos = now + time.renewNanos();
             retryNanos = Long.MAX_VALUE;
         }
+        if (hasArbiter()) consultArbiter(context);
         if (proposer != null) proposer.advance(context);
         if (isRecovering()) recovery.advance(goal.expected(), members, context);
-        else recovery.reset();
+        else recovery.onQuorum();
+    }
+
+    private void consultArbiter(RingContext context) {
+        long now = context.nowNanos();
+        recoveringSinceNanos = isRecovering() ? Math.min(recoveringSinceNanos, now) : Long.MAX_VALUE;
+        long intervalNanos = time.termNanos() / 4;
+        if (proposer != null && reachesQuorum) {
+            term.advance(context);
+            if (term.isRecorded()) proposer.onRecorded(context);
+            arbiter.poll(intervalNanos, context);
+        } else if (now - recoveringSinceNanos >= time.renewNanos()) { // a newcomer has found the voters by then
+            recovery.challenge(context);
+            arbiter.poll(intervalNanos * (1 + members.live().size() / MEMBERS_PER_POLL), context);
+        } else arbiter.pause();
     }
 
     private void countVoters(long nowNanos) {
@@ -261,25 +341,31 @@ final class LeaseCoordination implements Coordination {
     private void renew(RingContext context) {
         long now = context.nowNanos();
         boolean givesUpVote =
-                announcedWeight == ABSENT && (now >= withdrawnNanos - Lease.PROMISE_NANOS / 2 || !hasApplicants());
-        Report report = holder.report(goal, givesUpVote, context);
+                announcedWeight == ABSENT && (now >= withdrawnNanos - time.promiseNanos() / 2 || !hasApplicants());
+        Report report = holder.report(goal, attributes, givesUpVote, context);
         boolean isNew = now >= renewNanos || !report.equals(sentReport) && holder.asksForChange(report);
         if (!isNew && now < retryNanos) return;
         if (now >= renewNanos) holder.sendReleasing(context);
         if (isNew) {
             sentReport = report;
             renewedNanos = now;
-            renewNanos = now + Lease.RENEW_NANOS;
+            renewNanos = now + time.renewNanos();
         } else if (isRenewed()) {
             retryNanos = Long.MAX_VALUE;
             return;
         }
         retryNanos = now + Lease.RETRY_NANOS;
-        Renew renew = new Renew(configuration.epoch(), process, lease.startRound(context), report);
+        int round = lease.startRound(context);
+        if (reachesQuorum) echoUntilNanos = now + LeaseTime.withDrift(time.termNanos());
         List<Process> voters = configuration.voters();
         for (int seat = 0; seat < voters.size(); seat++)
-            if (isNew || !hasAnswered(seat)) context.send(voters.get(seat).name(), renew);
-        if (!reachesQuorum || isNew && proposer != null) contactOutsider(renew, context);
+            if (isNew || !hasAnswered(seat))
+                context.send(
+                        voters.get(seat).name(),
+                        new Renew(
+                                configuration.epoch(), process, round, report, reachesQuorum ? lease.nonce(seat) : 0));
+        if (!reachesQuorum || isNew && proposer != null)
+            contactOutsider(new Renew(configuration.epoch(), process, round, report, 0), context);
     }
 
     private boolean hasAnswered(int seat) {
@@ -311,7 +397,8 @@ final class LeaseCoordination implements Coordination {
 
     @Override
     public long nextDeadlineNanos() {
-        long next = Math.min(Math.min(renewNanos, retryNanos), holder.nextDeadlineNanos());
+        long next = Math.min(
+                Math.min(renewNanos, retryNanos), Math.min(holder.nextDeadlineNanos(), arbiter.nextDeadlineNanos()));
         if (proposer != null) next = Math.min(next, proposer.nextDeadlineNanos());
         return isRecovering() ? Math.min(next, recovery.nextDeadlineNanos()) : next;
     }
@@ -349,7 +436,10 @@ final class LeaseCoordination implements Coordination {
     public String unavailableReason() {
         if (holder.isLeased() || goal.weight() == ABSENT) return "";
         if (!reachesQuorum) return recovery.blocker().isEmpty() ? "waiting for a quorum of voters" : recovery.blocker();
-        if (reachableVoters >= configuration.leaseQuorum()) return "waiting for a lease";
+        if (reachableVoters >= configuration.leaseQuorum())
+            return hasArbiter() && holder.hasEntry()
+                    ? "waiting for a lease, for which the voters must reach the arbiter or all members on several hosts"
+                    : "waiting for a lease";
         return Recovery.tooFew(configuration.leaseQuorum(), reachableVoters, missingVoters);
     }
 }

@@ -48,7 +48,7 @@ final class LeaseHolder {
         if (entry == null || before == null || next.firstEpoch() != configuration.firstEpoch()) {
             lease.end();
             isResigning = false;
-            grantedUntilNanos = context.nowNanos() + Lease.DURATION_NANOS;
+            grantedUntilNanos = context.nowNanos() + lease.time().durationNanos();
         }
         // What others have said about this node's slots holds until it claims more.
         if (entry == null || before == null || entry.since() != before.since()) releasing.clear();
@@ -139,31 +139,37 @@ final class LeaseHolder {
      *
      * @param isLeaving whether the node gives up its vote
      */
-    Report report(Goal goal, boolean isLeaving, RingContext context) {
+    Report report(Goal goal, Attributes attributes, boolean isLeaving, RingContext context) {
         if (entry == null) {
             // Slots would be without an owner if they went to a node that cannot get a lease.
             boolean joins = goal.weight() != Coordination.ABSENT && lease.reachesQuorum(context.nowNanos());
             return new Report(
                     joins ? context.selfName() : "",
                     joins ? goal.weight() : Coordination.ABSENT,
-                    goal.expected(),
+                    attributes,
                     false,
-                    isLeaving);
+                    isLeaving,
+                    false);
         }
-        if (isResigning) return new Report("", Coordination.ABSENT, goal.expected(), false, isLeaving);
-        if (!holdings.isReleased()) return new Report("", entry.weight(), goal.expected(), false, false);
+        if (isResigning)
+            return new Report(
+                    "", Coordination.ABSENT, attributes, false, isLeaving, goal.weight() != Coordination.ABSENT);
+        if (!holdings.isReleased()) return new Report("", entry.weight(), attributes, false, false, false);
         return new Report(
                 "",
                 weight < entry.weight() ? weight : goal.weight(),
-                goal.expected(),
+                attributes,
                 entry.released() < lastSince,
-                isLeaving);
+                isLeaving,
+                false);
     }
 
     /** Returns whether the voters must act on this report, so that it should not wait for the next renewal. */
     boolean asksForChange(Report report) {
         if (entry == null) return report.weight() != Coordination.ABSENT || report.isLeaving();
-        return report.weight() != entry.weight() || report.expected() != entry.expected() || report.isReleased();
+        return report.weight() != entry.weight()
+                || !report.attributes().equals(entry.attributes())
+                || report.isReleased();
     }
 
     long nextDeadlineNanos() {

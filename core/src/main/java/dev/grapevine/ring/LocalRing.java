@@ -19,6 +19,7 @@ final class LocalRing {
 
     private final String name;
     private final Holdings holdings = new Holdings();
+    private final FlapDamping damping = new FlapDamping();
     private final RingSettings settings;
     private final Coordination coordination;
     private RingMembers members = RingMembers.NONE;
@@ -29,14 +30,16 @@ final class LocalRing {
     private @Nullable Member self; // the record that the goal was derived from
     private Goal goal = new Goal(Coordination.ABSENT, 0);
     private boolean isLeaving;
+    private boolean isSuppressed;
     private RingEvent.@Nullable Changed published;
     private Deadline publishedUntil = Deadline.PAST;
 
     LocalRing(String name, RingSettings settings, RingContext context) {
         this.name = name;
         this.settings = settings;
-        coordination =
-                settings.expected() > 0 ? new LeaseCoordination(holdings, context) : new PeerCoordination(holdings);
+        coordination = settings.expected() > 0
+                ? new LeaseCoordination(settings, holdings, context)
+                : new PeerCoordination(holdings);
     }
 
     String name() {
@@ -61,6 +64,10 @@ final class LocalRing {
         coordination.onMemberChanged(change);
     }
 
+    void onArbiterResult(RingCommand.ArbiterResult result, long nowNanos) {
+        coordination.onArbiterResult(result, nowNanos);
+    }
+
     boolean onForceLeave(String member) {
         return coordination.onForceLeave(member);
     }
@@ -77,10 +84,13 @@ final class LocalRing {
 
     @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
     void advance(RingContext context, Consumer<Event> events) {
-        if (self != context.node().self()) {
+        boolean wasSuppressed = isSuppressed;
+        isSuppressed = damping.isSuppressed(coordination.flaps(), members, context);
+        if (self != context.node().self() || isSuppressed != wasSuppressed) {
             self = context.node().self();
             boolean takesPart = !isLeaving && settings.includes(self);
-            goal = new Goal(takesPart ? RingMembers.weight(self) : Coordination.ABSENT, settings.expected());
+            int weight = isSuppressed ? 0 : RingMembers.weight(self);
+            goal = new Goal(takesPart ? weight : Coordination.ABSENT, settings.expected());
             onAnnouncement();
         }
         if (context.nowNanos() >= nextReadNanos()) read(context);
@@ -98,7 +108,9 @@ final class LocalRing {
         List<Member> before = listed;
         listed = context.node().freshSnapshot().members();
         members = members.with(context.ringId(), changedNames(before, listed), context.node()::member);
-        warning = members.warning(settings.expected());
+        warning = isSuppressed
+                ? "gives this node no keys for now, because it keeps losing them: look for pauses and packet loss"
+                : members.warning(settings.expected());
         if (warning.isEmpty()
                 && goal.weight() <= 0
                 && members.live().stream().allMatch(member -> member.ring().weight() == 0))
@@ -127,7 +139,8 @@ final class LocalRing {
                 holdings.revocation(),
                 coordination.isStable(),
                 hasLeft() ? "this node has left" : coordination.unavailableReason(),
-                warning.isEmpty() ? coordination.warning() : warning);
+                warning.isEmpty() ? coordination.warning() : warning,
+                coordination.arbiterError());
         Deadline until = hasLeft() ? Deadline.PAST : coordination.validUntil();
         // Other threads read between the two events, so a renewal must never seem to cover slots that were revoked.
         boolean isRevocation = published != null && published.revocation() != state.revocation();

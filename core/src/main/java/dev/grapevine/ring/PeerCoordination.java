@@ -61,6 +61,7 @@ final class PeerCoordination implements Coordination {
     private boolean isEstablished; // whether every member has granted this node's claim
     private boolean hasStarted; // whether this node has been announced and free to own keys
     private boolean needsFreshGrants; // it has been out since, and an agreement may be older than that
+    private int flaps;
     private long claimId;
     private long firstClaimNanos; // until when the convergecast has time; 0 before this node is announced
     private long settledNanos;
@@ -111,6 +112,7 @@ final class PeerCoordination implements Coordination {
             untried.addAll(claims.keySet());
         }
         unavailableReason = blocker(goal, context);
+        if (hasStarted && context.hasPassed(validUntil)) flaps++;
         if (context.hasPassed(validUntil) || !unavailableReason.isEmpty()) {
             holdings.clear();
             startClaim(context);
@@ -261,6 +263,11 @@ final class PeerCoordination implements Coordination {
     @Override
     public int announcedWeight() {
         return announcedWeight;
+    }
+
+    @Override
+    public int flaps() {
+        return flaps;
     }
 
     @Override

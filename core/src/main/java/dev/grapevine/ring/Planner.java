@@ -3,15 +3,13 @@ package dev.grapevine.ring;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMessage.Report;
-import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.TreeSet;
 
 /** Collects the members' reports for one epoch, and derives the next configuration from them. */
 final class Planner {
@@ -19,6 +17,8 @@ final class Planner {
     private final long lastSince;
     private final Map<Long, Report> reports = new HashMap<>(); // of entries and voters; never iterated
     private final Map<String, Entry> joiners = new TreeMap<>();
+
+    private boolean isRecorded;
 
     Planner(Configuration current) {
         this.current = current;
@@ -34,13 +34,22 @@ final class Planner {
     boolean onJoin(long process, Report report) {
         long epoch = current.epoch() + 1;
         Entry entry =
-                new Entry(new Process(report.joinAs(), process), report.weight(), report.expected(), epoch, epoch);
+                new Entry(new Process(report.joinAs(), process), report.weight(), report.attributes(), epoch, epoch);
         return !entry.equals(joiners.put(report.joinAs(), entry));
+    }
+
+    /** Notes that the arbiter has this epoch. Returns whether that is new. */
+    boolean onRecorded() {
+        boolean isNew = !isRecorded;
+        isRecorded = true;
+        return isNew;
     }
 
     /** Returns whether a plan differs from the present configuration in more than its epoch. */
     boolean differs(Configuration plan) {
-        return plan.votersEpoch() != current.votersEpoch() || !plan.entries().equals(current.entries());
+        return plan.votersEpoch() != current.votersEpoch()
+                || !plan.entries().equals(current.entries())
+                || !plan.rivals().equals(current.rivals());
     }
 
     /**
@@ -48,10 +57,10 @@ final class Planner {
      *
      * @param expired the processes to evict
      * @param overdue those that may soon be evicted. A change of voters would delay that by a lease, so it waits
+     *     unless a voter is leaving
      * @param reachable the voters that respond
-     * @param zones by member name
      */
-    Configuration plan(Set<Long> expired, Set<Long> overdue, Set<Long> reachable, Function<String, String> zones) {
+    Configuration plan(Set<Long> expired, Set<Long> overdue, Set<Long> reachable) {
         long epoch = current.epoch() + 1;
         Map<String, Entry> byName = new TreeMap<>();
         for (Entry entry : current.entries()) {
@@ -63,9 +72,10 @@ final class Planner {
         List<Entry> entries = List.copyOf(byName.values());
         int seats = current.seats();
         List<Process> voters = current.voters();
-        if (entries.stream().noneMatch(entry -> overdue.contains(entry.id()))) {
+        if (current.voters().stream().anyMatch(this::isLeaving)
+                || entries.stream().noneMatch(entry -> overdue.contains(entry.id()))) {
             if (!entries.isEmpty()) seats = seatsFor(entries);
-            voters = voters(seats, byName, reachable, zones);
+            voters = voters(seats, byName, overdue, reachable);
         }
         boolean same = seats == current.seats() && Set.copyOf(voters).equals(Set.copyOf(current.voters()));
         return same
@@ -76,42 +86,64 @@ final class Planner {
                         seats,
                         current.voters(),
                         current.lastLeaver(),
-                        entries)
-                : new Configuration(epoch, current.firstEpoch(), epoch, seats, voters, lastLeaver(), entries);
+                        entries,
+                        rivals(entries))
+                : new Configuration(
+                        epoch, current.firstEpoch(), epoch, seats, voters, lastLeaver(), entries, rivals(entries));
+    }
+
+    /** A member that loses its entry against its will may be taking over, until the arbiter knows or the member is back. */
+    private List<Long> rivals(List<Entry> entries) {
+        boolean wasAnyone = current.rivals().equals(Configuration.ANYONE)
+                && (!isRecorded || Configuration.alwaysNeedArbiter(current.entries()));
+        if (wasAnyone || !Configuration.haveArbiter(entries) || Configuration.alwaysNeedArbiter(entries))
+            return Configuration.ANYONE;
+        Set<Long> rivals = new TreeSet<>(isRecorded ? List.of() : current.rivals());
+        for (Entry entry : current.entries()) {
+            Report report = reports.get(entry.id());
+            if (report == null || report.weight() != Coordination.ABSENT || report.isCutOff()) rivals.add(entry.id());
+        }
+        for (Entry entry : entries) rivals.remove(entry.id());
+        return rivals.size() > Configuration.MAX_ENTRIES ? Configuration.ANYONE : List.copyOf(rivals);
+    }
+
+    private boolean isLeaving(Process voter) {
+        Report report = reports.get(voter.id());
+        return report != null && report.isLeaving();
     }
 
     private String lastLeaver() {
-        for (Process voter : current.voters()) {
-            Report report = reports.get(voter.id());
-            if (report != null && report.isLeaving()) return voter.name();
-        }
-        return current.lastLeaver();
+        return current.voters().stream()
+                .filter(this::isLeaving)
+                .map(Process::name)
+                .findFirst()
+                .orElse(current.lastLeaver());
     }
 
     private Entry updated(Entry entry, Report report) {
         return new Entry(
                 entry.process(),
                 report.weight(),
-                report.expected(),
+                report.attributes(),
                 report.weight() > entry.weight() ? current.epoch() + 1 : entry.since(),
                 report.isReleased() && entry.released() < lastSince ? current.epoch() : entry.released());
     }
 
-    /** Voters keep their seats while they have an entry. An absent voter keeps it until another member can take it. */
-    private List<Process> voters(
-            int seats, Map<String, Entry> entries, Set<Long> reachable, Function<String, String> zones) {
-        List<Process> voters = new ArrayList<>();
+    /** An absent voter keeps its seat until another member can take it. */
+    private List<Process> voters(int seats, Map<String, Entry> entries, Set<Long> overdue, Set<Long> reachable) {
+        List<Entry> seated = new ArrayList<>();
         List<Process> absent = new ArrayList<>();
         boolean anyLeaves = false;
         for (Process voter : current.voters()) {
             Entry entry = entries.get(voter.name());
-            Report report = reports.get(voter.id());
-            if (entry != null && entry.id() == voter.id()) voters.add(voter);
-            else if (report != null && report.isLeaving()) anyLeaves = true;
+            if (entry != null && entry.id() == voter.id()) seated.add(entry);
+            else if (isLeaving(voter)) anyLeaves = true;
             else if (entry == null) absent.add(voter);
         }
-        while (voters.size() > seats) voters.removeLast();
-        fillSeats(voters, seats, List.copyOf(entries.values()), zones);
+        List<Entry> spares = entries.values().stream()
+                .filter(entry -> current.seatOf(entry.id()) < 0 && !overdue.contains(entry.id()))
+                .toList();
+        List<Process> voters = new ArrayList<>(processes(VoterPlacement.choose(seats, seated, spares)));
         for (Process voter : absent) if (voters.size() < seats && reachable.contains(voter.id())) voters.add(voter);
         // A leave must not turn the voters that respond into a minority.
         int limit = anyLeaves ? Math.min(seats, 2 * voters.size() - 1) : seats;
@@ -120,33 +152,21 @@ final class Planner {
     }
 
     /** Returns the first configuration after a cold start or a recovery. */
-    static Configuration first(long epoch, List<Entry> entries, Function<String, String> zones) {
-        List<Process> voters = new ArrayList<>();
-        fillSeats(voters, seatsFor(entries), entries, zones);
-        return new Configuration(epoch, epoch, epoch, seatsFor(entries), voters, "", entries);
+    static Configuration first(long epoch, List<Entry> entries) {
+        List<Process> voters = processes(VoterPlacement.choose(seatsFor(entries), List.of(), entries));
+        return new Configuration(epoch, epoch, epoch, seatsFor(entries), voters, "", entries, Configuration.ANYONE);
     }
 
     private static int seatsFor(List<Entry> entries) {
+        int expected = entries.stream()
+                .mapToInt(entry -> entry.attributes().expected())
+                .max()
+                .orElseThrow();
         return Configuration.seatsFor(
-                entries.stream().mapToInt(Entry::expected).max().orElseThrow());
+                Configuration.haveArbiter(entries) ? Math.min(expected, entries.size()) : expected);
     }
 
-    /** Prefers the zone with the fewest voters, and within it a pseudo-random member. */
-    private static void fillSeats(
-            List<Process> voters, int seats, List<Entry> entries, Function<String, String> zones) {
-        if (voters.size() >= seats) return;
-        Map<String, Integer> votersByZone = new HashMap<>();
-        for (Process voter : voters) votersByZone.merge(zones.apply(voter.name()), 1, Integer::sum);
-        List<Process> candidates = new ArrayList<>();
-        for (Entry entry : entries) if (!voters.contains(entry.process())) candidates.add(entry.process());
-        Comparator<Process> preference = Comparator.comparingInt(
-                        (Process process) -> votersByZone.getOrDefault(zones.apply(process.name()), 0))
-                .thenComparingLong(process -> Hash.of(process.name()));
-        while (voters.size() < seats && !candidates.isEmpty()) {
-            Process best = candidates.stream().min(preference).orElseThrow();
-            candidates.remove(best);
-            voters.add(best);
-            votersByZone.merge(zones.apply(best.name()), 1, Integer::sum);
-        }
+    private static List<Process> processes(List<Entry> entries) {
+        return entries.stream().map(Entry::process).toList();
     }
 }

@@ -70,6 +70,11 @@ final class Proposer {
         if (isNew) checkNanos = Math.min(checkNanos, context.nowNanos() + batchNanos());
     }
 
+    /** Notes that the arbiter has this epoch. */
+    void onRecorded(RingContext context) {
+        if (planner.onRecorded()) checkNanos = Math.min(checkNanos, context.nowNanos());
+    }
+
     private long batchNanos() {
         return BATCH_NANOS + current.entries().size() * BATCH_NANOS_PER_ENTRY;
     }
@@ -166,11 +171,7 @@ final class Proposer {
     }
 
     private Configuration plan(Set<Long> expired, Set<Long> overdue, RingContext context) {
-        return planner.plan(
-                expired,
-                overdue,
-                reachable(context),
-                name -> RingMembers.zone(context.node().member(name)));
+        return planner.plan(expired, overdue, reachable(context));
     }
 
     /** Only this voter may think that a lease has ended, or that none is overdue. Members' reports are certain. */

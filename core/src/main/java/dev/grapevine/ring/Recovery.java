@@ -1,7 +1,10 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.Status;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMembers.Live;
@@ -18,12 +21,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates a configuration where Paxos cannot: at a cold start, and after a majority of the voters has restarted and so
  * lost its memory. A poll first checks that the members are without a quorum and that those who do not reply cannot
  * have one. In a second poll the members give up their votes. When all leases that they may have granted have ended,
- * they form the new configuration.
+ * they form the new configuration. With an arbiter, a {@link Takeover} replaces the majority.
  */
 final class Recovery {
     private static final long MS = 1_000_000;
@@ -33,15 +37,18 @@ final class Recovery {
 
     private static final long EPOCHS_PER_MILLI = 1_000;
     private static final long STAGGER_NANOS = 1_000 * MS; // the first member's turn comes after one such wait
-    private static final long POLL_TIMEOUT_NANOS = Lease.DURATION_NANOS / 2; // slower members could hardly keep a lease
+    private static final long POLL_TIMEOUT_NANOS = 2_000 * MS; // slower members could hardly keep a lease
 
     private enum Phase {
         IDLE,
         ASKING,
         COLLECTING_VOTES,
-        WAITING
+        WAITING,
+        CLAIMING
     }
 
+    private final @Nullable Takeover takeover;
+    private final Map<String, Address> lastAddresses = new TreeMap<>(); // of processes that are not live
     private final Set<Long> departed = new TreeSet<>(); // processes known to have stopped for good
     private Configuration current = Configuration.NONE;
     private List<Process> processes = List.of(); // its voters and entries
@@ -53,20 +60,63 @@ final class Recovery {
     private final Set<String> asked = new TreeSet<>();
     private final Map<String, PollReply> replies = new TreeMap<>();
     private String blocker = "";
+    private String pollBlocker = ""; // why the members of the last poll could not take over
+    private boolean usesArbiter;
+    private ArbiterRecord challenged = ArbiterRecord.NONE; // what the present poll is to replace
+
+    /** @param takeover null without an arbiter */
+    Recovery(@Nullable Takeover takeover) {
+        this.takeover = takeover;
+        usesArbiter = takeover != null;
+    }
+
+    /** Returns whether this node and all members of the last configuration have an arbiter. */
+    boolean usesArbiter() {
+        return usesArbiter;
+    }
+
+    void challenge(RingContext context) {
+        if (takeover != null && usesArbiter && phase != Phase.CLAIMING) takeover.challenge(context);
+    }
+
+    /** Called while this node needs no recovery. */
+    void onQuorum() {
+        reset();
+        pollBlocker = "";
+        if (takeover != null) takeover.reset();
+    }
 
     void onConfiguration(Configuration next) {
         current = next;
+        pollBlocker = "";
         processes = Stream.concat(
                         next.voters().stream(), next.entries().stream().map(Entry::process))
                 .toList();
         departed.retainAll(ids(process -> true));
+        lastAddresses.keySet().removeIf(name -> !hasProcess(name));
+        usesArbiter = takeover != null && Configuration.haveArbiter(next.entries());
         reset();
     }
 
-    /** Notes members that left or were forced to. Reaping proves nothing: the member may only be partitioned. */
+    /** Notes members that left or were forced to. One that was reaped or unlisted may only be partitioned. */
     void onMemberChanged(MemberChanged change) {
         if (change.kind() == Kind.LEFT && !change.evidence().source().isEmpty())
             onDeparted(change.member().name());
+        Member member = change.member();
+        if (member.status() == Status.ALIVE) noteReplaced(member);
+        if (member.isLive()) lastAddresses.remove(member.name());
+        else if (hasProcess(member.name())) lastAddresses.put(member.name(), member.address());
+    }
+
+    private boolean hasProcess(String name) {
+        return processes.stream().anyMatch(process -> process.name().equals(name));
+    }
+
+    /** The proof of death may come after the member list has dropped a member on a presumption. */
+    private void noteReplaced(Member successor) {
+        lastAddresses.forEach((name, address) -> {
+            if (address.equals(successor.address()) && !name.equals(successor.name())) onDeparted(name);
+        });
     }
 
     /** Notes that this member has stopped for good. Returns whether the configuration has it. */
@@ -99,11 +149,17 @@ final class Recovery {
 
     /** Returns why the ring cannot be recovered; empty if it can. */
     String blocker() {
-        return blocker;
+        return blocker.isEmpty() ? pollBlocker : blocker;
+    }
+
+    private String blocker(Set<String> present, int expected, RingMembers members, long nowNanos) {
+        return takeover != null && usesArbiter
+                ? takeover.blocker(nowNanos)
+                : majorityBlocker(present, expected, members);
     }
 
     /** Applies the three conditions for a recovery by these members. */
-    private String blocker(Set<String> present, int expected, RingMembers members) {
+    private String majorityBlocker(Set<String> present, int expected, RingMembers members) {
         Set<String> missing = new TreeSet<>(members.failed());
         for (Live member : members.live()) if (member.ring().expected() > 0) missing.add(member.name());
         for (Process process : processes) if (!departed.contains(process.id())) missing.add(process.name());
@@ -145,15 +201,27 @@ final class Recovery {
                 if (replies.size() == asked.size() || now >= timeoutNanos) endPoll(members, context);
                 else sendPoll(context);
             }
-            case WAITING -> commit(members, context);
+            case WAITING, CLAIMING -> {
+                if (takeover == null || !usesArbiter || takeover.record().term() == poll.nextEpoch())
+                    commit(members, context);
+                else claim(takeover, context);
+            }
         }
+    }
+
+    private void claim(Takeover arbiter, RingContext context) {
+        if (phase == Phase.WAITING && arbiter.record().equals(challenged)) {
+            phase = Phase.CLAIMING;
+            arbiter.claim(poll.nextEpoch(), context);
+        } else if (phase == Phase.WAITING || !arbiter.isCalling()) reset();
     }
 
     private void startIfDue(int expected, RingMembers members, RingContext context) {
         asked.clear();
         for (Live member : members.live()) if (member.ring().expected() > 0) asked.add(member.name());
         blocker = RingProtocol.membershipBlocker(context.node());
-        if (blocker.isEmpty()) blocker = blocker(asked, Math.max(expected, members.expected()), members);
+        if (blocker.isEmpty())
+            blocker = blocker(asked, Math.max(expected, members.expected()), members, context.nowNanos());
         if (blocker.isEmpty() && awaitsSeeds(context))
             blocker = "waiting for seeds that may have started the ring already";
         possibleSinceNanos = blocker.isEmpty() ? Math.min(possibleSinceNanos, context.nowNanos()) : Long.MAX_VALUE;
@@ -197,13 +265,20 @@ final class Recovery {
         long highestToken = 0;
         long waitMillis = 0;
         for (PollReply reply : replies.values()) {
-            expected = Math.max(expected, reply.expected());
+            expected = Math.max(expected, reply.attributes().expected());
             highestToken = Math.max(highestToken, reply.highestToken());
             waitMillis = Math.max(waitMillis, reply.waitMillis());
             if (current.seatOf(reply.process().id()) >= 0) votersWithMemory++;
         }
+        if (takeover != null && usesArbiter) {
+            pollBlocker = takeover.blocker(replies, members, context);
+            if (phase == Phase.ASKING) challenged = takeover.record();
+            highestToken = Math.max(highestToken, challenged.epoch());
+        }
         if (votersWithMemory >= current.paxosQuorum()
-                || !blocker(replies.keySet(), expected, members).isEmpty()) reset();
+                || !pollBlocker.isEmpty()
+                || !blocker(replies.keySet(), expected, members, context.nowNanos())
+                        .isEmpty()) reset();
         else if (phase == Phase.ASKING) {
             // The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts.
             long epoch = Math.max(highestToken + EPOCH_MARGIN, context.node().epochMillis() * EPOCHS_PER_MILLI);
@@ -223,11 +298,10 @@ final class Recovery {
         long epoch = poll.nextEpoch();
         List<Entry> entries = new ArrayList<>();
         for (PollReply reply : replies.values())
-            entries.add(new Entry(reply.process(), reply.weight(), reply.expected(), epoch, epoch));
+            entries.add(new Entry(reply.process(), reply.weight(), reply.attributes(), epoch, epoch));
         reset();
         if (entries.isEmpty()) return;
-        Commit commit = new Commit(Planner.first(
-                epoch, entries, name -> RingMembers.zone(context.node().member(name))));
+        Commit commit = new Commit(Planner.first(epoch, entries));
         for (Entry entry : entries) context.send(entry.name(), commit);
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Command;
+import org.jspecify.annotations.Nullable;
 
 /** Commands to {@link RingProtocol}. All but {@link HandOff} complete at once. */
 public sealed interface RingCommand extends Command {
@@ -18,4 +19,12 @@ public sealed interface RingCommand extends Command {
 
     /** Confirms a {@link RingEvent.PersistToken}, or restores that token after a restart. */
     record TokenPersisted(long token) implements RingCommand {}
+
+    /**
+     * Ends a {@link RingEvent.CallArbiter}.
+     *
+     * @param value what the record was at some time during the call, after any write; null for none
+     * @param error why that is unknown; otherwise empty
+     */
+    record ArbiterResult(String ring, long id, @Nullable String value, String error) implements RingCommand {}
 }

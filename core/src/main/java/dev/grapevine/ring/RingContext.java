@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.ProtocolContext;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** What the parts of one ring can see and do while an input is handled. */
 interface RingContext {
@@ -23,6 +24,9 @@ interface RingContext {
 
     /** Returns whether a restart would start above this token. If not, asks for it to be persisted. */
     boolean ensurePersisted(long token);
+
+    /** Publishes a {@link RingEvent.CallArbiter}. */
+    void callArbiter(long id, @Nullable String expected, @Nullable String next);
 
     /** Sends to a member, even a failed one. Does nothing if the member is unknown. */
     default void send(String member, RingMessage.Body message) {

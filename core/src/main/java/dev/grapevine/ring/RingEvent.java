@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Event;
+import org.jspecify.annotations.Nullable;
 
 /** Events of {@link RingProtocol}. */
 public sealed interface RingEvent extends Event {
@@ -14,6 +15,7 @@ public sealed interface RingEvent extends Event {
      * @param stable whether no hand-off is in progress, as far as this node knows
      * @param unavailableReason why this node cannot own keys now; empty if it can
      * @param warning a problem with the ring's settings; empty if there is none
+     * @param arbiterError why the last call of the arbiter failed; empty if it did not
      */
     record Changed(
             String ring,
@@ -22,7 +24,8 @@ public sealed interface RingEvent extends Event {
             long revocation,
             boolean stable,
             String unavailableReason,
-            String warning)
+            String warning,
+            String arbiterError)
             implements RingEvent {}
 
     /** This node's ownership now lasts until the deadline. */
@@ -33,4 +36,15 @@ public sealed interface RingEvent extends Event {
      * persists its state, and rarely: one token covers the next half a million changes.
      */
     record PersistToken(long token) implements RingEvent {}
+
+    /**
+     * Asks for a call of the arbiter. A {@link RingCommand.ArbiterResult} with this id must follow, also if it hangs.
+     *
+     * @param next to write if the record is {@code expected}; null to only read
+     */
+    record CallArbiter(
+            String ring,
+            long id,
+            @Nullable String expected,
+            @Nullable String next) implements RingEvent {}
 }

@@ -16,8 +16,8 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     private static final List<Body> PROTOTYPES = List.of(
             new Claim("-", 0, 0, 0),
             new Grant("-", 0, 0, false, Slots.NONE),
-            new Renew(0, 0, 0, Report.PROTOTYPE),
-            new Renewal(0, 0, 0, false),
+            new Renew(0, 0, 0, Report.PROTOTYPE, 0),
+            new Renewal(0, 0, 0, false, 0, 0),
             new Prepare(0, 0),
             new Promise(0, 0, 0, 0, Proposal.NONE, List.of(), List.of()),
             new Accept(0, 0, Proposal.NONE),
@@ -26,7 +26,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
             new Commit(Configuration.NONE),
             new Fetch(),
             new Poll(0, 0, 0),
-            new PollReply(0, Process.PROTOTYPE, 0, 1, 0, 0, 0),
+            new PollReply(0, Process.PROTOTYPE, 0, Attributes.PROTOTYPE, 0, 0, 0, false),
             new Departed(List.of()),
             new Releasing(0, 0, Slots.NONE),
             new Ready("-", 0, false),
@@ -61,7 +61,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
         return f.varint(value, 0, f.isReading() ? Configuration.MAX_EPOCH : Long.MAX_VALUE);
     }
 
-    private static List<Long> ids(List<Long> ids, Fields f) {
+    static List<Long> ids(List<Long> ids, Fields f) {
         return f.list(ids, Configuration.MAX_ENTRIES, Long.BYTES, 0L, (id, fields) -> fields.i64(id));
     }
 
@@ -97,34 +97,58 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param weight {@link Coordination#ABSENT} for no entry
      * @param isReleased whether it has released all slots that this epoch gives to others
      * @param isLeaving whether it also gives up its vote
+     * @param isCutOff whether it gives up its entry only because it gets no lease
      */
-    record Report(String joinAs, int weight, int expected, boolean isReleased, boolean isLeaving) implements Encodable {
-        static final Report PROTOTYPE = new Report("", 0, 1, false, false);
+    record Report(
+            String joinAs, int weight, Attributes attributes, boolean isReleased, boolean isLeaving, boolean isCutOff)
+            implements Encodable {
+        static final Report PROTOTYPE = new Report("", 0, Attributes.PROTOTYPE, false, false, false);
 
         @Override
         public Report visitFields(Fields f) {
             return new Report(
                     f.string(joinAs, 0, Member.MAX_NAME_BYTES),
                     f.varint(weight + 1, 0, OpenRing.MAX_WEIGHT + 1) - 1,
-                    f.varint(expected, 1, OpenRing.MAX_EXPECTED),
+                    attributes.visitFields(f),
                     f.flag(isReleased),
-                    f.flag(isLeaving));
+                    f.flag(isLeaving),
+                    f.flag(isCutOff));
         }
     }
 
-    /** Asks a voter for a lease. It also serves as a heartbeat, and to compare epochs. */
-    record Renew(long epoch, long process, int round, Report report) implements Body {
+    /**
+     * Asks a voter for a lease. It also serves as a heartbeat, and to compare epochs.
+     *
+     * @param echo that voter's last {@link Renewal#nonce}; 0 if the sender has no quorum
+     */
+    record Renew(long epoch, long process, int round, Report report, int echo) implements Body {
         @Override
         public Renew visitFields(Fields f) {
-            return new Renew(counter(epoch, f), f.i64(process), f.i32(round), report.visitFields(f));
+            return new Renew(
+                    counter(epoch, f),
+                    f.i64(process),
+                    f.i32(round),
+                    report.visitFields(f),
+                    f.hasMore(echo != 0) ? f.i32(echo) : 0);
         }
     }
 
-    /** The response to {@link Renew}, with the responder's epoch and process. */
-    record Renewal(long epoch, long process, int round, boolean isGranted) implements Body {
+    /**
+     * The response to {@link Renew}, with the responder's epoch and process.
+     *
+     * @param maxMillis what remains of its {@link TermLease}
+     * @param nonce to echo, which proves that a later renewal is recent; 0 without an arbiter
+     */
+    record Renewal(long epoch, long process, int round, boolean isGranted, int maxMillis, int nonce) implements Body {
         @Override
         public Renewal visitFields(Fields f) {
-            return new Renewal(counter(epoch, f), f.i64(process), f.i32(round), f.flag(isGranted));
+            return new Renewal(
+                    counter(epoch, f),
+                    f.i64(process),
+                    f.i32(round),
+                    f.flag(isGranted),
+                    f.varint(maxMillis, 0, Integer.MAX_VALUE),
+                    f.hasMore(nonce != 0) ? f.i32(nonce) : 0);
         }
     }
 
@@ -285,9 +309,17 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param highestToken the highest epoch that it has seen, persisted or agreed to
      * @param waitMillis until all leases have ended that it or an earlier process of this member may have granted;
      *     {@link #BUSY} if the member has a quorum, or waits for seeds or another recovery
+     * @param hadEntry whether it had an entry in that configuration, and has not given it up by choice
      */
     record PollReply(
-            long pollId, Process process, int weight, int expected, long epoch, long highestToken, int waitMillis)
+            long pollId,
+            Process process,
+            int weight,
+            Attributes attributes,
+            long epoch,
+            long highestToken,
+            int waitMillis,
+            boolean hadEntry)
             implements Body {
         static final int BUSY = -1;
 
@@ -297,10 +329,11 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                     f.i64(pollId),
                     process.visitFields(f),
                     f.varint(weight, 0, OpenRing.MAX_WEIGHT),
-                    f.varint(expected, 1, OpenRing.MAX_EXPECTED),
+                    attributes.visitFields(f),
                     counter(epoch, f),
                     counter(highestToken, f),
-                    f.varint(waitMillis + 1, 0, (int) (Lease.PROMISE_NANOS / 1_000_000) + 2) - 1);
+                    f.varint(waitMillis + 1, 0, 3 * LeaseTime.MAX_MILLIS) - 1,
+                    f.flag(hadEntry));
         }
     }
 

@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the rings that a node has opened, and announces them in its member record. Rings share no state and no agreement,
@@ -96,6 +98,10 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
             case RingCommand.Released(String name, long revocation) -> {
                 LocalRing ring = rings.get(RingMembers.idOf(name));
                 if (ring != null) ring.onReleased(revocation);
+            }
+            case RingCommand.ArbiterResult result -> {
+                LocalRing ring = rings.get(RingMembers.idOf(result.ring()));
+                if (ring != null) ring.onArbiterResult(result, node.nowNanos());
             }
             case RingCommand.HandOff() -> {
                 isLeaving = true;
@@ -205,10 +211,16 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
         }
 
         @Override
+        public void callArbiter(long id, @Nullable String expected, @Nullable String next) {
+            String ring = Objects.requireNonNull(rings.get(ringId)).name();
+            effects.add(new Effect.Publish<>(new RingEvent.CallArbiter(ring, id, expected, next)));
+        }
+
+        @Override
         public boolean ensurePersisted(long token) {
             if (!hasDisk || token <= persistedToken + Recovery.EPOCH_MARGIN / 2) return true;
             if (node.nowNanos() >= persistAgainNanos) {
-                persistAgainNanos = node.nowNanos() + Lease.RENEW_NANOS;
+                persistAgainNanos = node.nowNanos() + LeaseTime.DEFAULT.renewNanos();
                 effects.add(new Effect.Publish<>(new RingEvent.PersistToken(token)));
             }
             return false;

@@ -8,10 +8,12 @@ import dev.grapevine.ring.RingMessage.Promise;
 import dev.grapevine.ring.RingMessage.Proposal;
 import dev.grapevine.ring.RingMessage.Rejected;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +30,8 @@ final class Voter {
     private final long id;
     private Configuration configuration = Configuration.NONE;
     private Map<Long, Long> grantedNanos = Map.of(); // by process, for every entry: the last grant
-    private long noEvictionUntilNanos;
+    private final Map<Long, LeaseTime> leaseTimes = new HashMap<>(); // by process; never iterated
+    private long votersChangedNanos;
 
     // The Paxos instance for the successor of the present configuration.
     private long promisedBallot;
@@ -42,7 +45,9 @@ final class Voter {
     }
 
     void onConfiguration(Configuration next, long nowNanos) {
-        if (next.votersEpoch() != configuration.votersEpoch()) noEvictionUntilNanos = nowNanos + Lease.PROMISE_NANOS;
+        if (next.votersEpoch() != configuration.votersEpoch()) votersChangedNanos = nowNanos;
+        leaseTimes.clear();
+        for (Entry entry : next.entries()) leaseTimes.put(entry.id(), entry.leaseTime());
         Map<Long, Long> granted = new LinkedHashMap<>();
         for (Entry entry : next.entries()) granted.put(entry.id(), grantedNanos.getOrDefault(entry.id(), nowNanos));
         grantedNanos = granted;
@@ -69,12 +74,17 @@ final class Voter {
     /** Returns when the first lease ends unless it is renewed. */
     long firstExpiryNanos() {
         long first = Long.MAX_VALUE;
-        for (long nanos : grantedNanos.values()) first = Math.min(first, expiryNanos(nanos));
+        for (Map.Entry<Long, Long> grant : grantedNanos.entrySet())
+            first = Math.min(first, expiryNanos(grant.getKey(), grant.getValue()));
         return first;
     }
 
-    private long expiryNanos(long lastGrantNanos) {
-        return Math.max(lastGrantNanos + Lease.PROMISE_NANOS, noEvictionUntilNanos);
+    private long expiryNanos(long process, long lastGrantNanos) {
+        return Math.max(lastGrantNanos, votersChangedNanos) + leaseTime(process).promiseNanos();
+    }
+
+    private LeaseTime leaseTime(long process) {
+        return Objects.requireNonNull(leaseTimes.get(process));
     }
 
     /** Returns whether a proposal has reached this voter. It may withhold leases until a successor is chosen. */
@@ -94,8 +104,8 @@ final class Voter {
         List<Long> expired = new ArrayList<>();
         List<Long> overdue = new ArrayList<>();
         grantedNanos.forEach((process, nanos) -> {
-            if (nowNanos >= expiryNanos(nanos)) expired.add(process);
-            if (nowNanos - nanos >= Lease.OVERDUE_NANOS) overdue.add(process);
+            if (nowNanos >= expiryNanos(process, nanos)) expired.add(process);
+            if (nowNanos - nanos >= leaseTime(process).overdueNanos()) overdue.add(process);
         });
         return new Promise(configuration.epoch(), prepare.ballot(), id, acceptedBallot, accepted, expired, overdue);
     }
@@ -111,7 +121,7 @@ final class Voter {
             Long nanos = grantedNanos.get(process);
             if (nanos == null) continue;
             evicting.add(process);
-            leasesHaveEnded &= nowNanos >= expiryNanos(nanos);
+            leasesHaveEnded &= nowNanos >= expiryNanos(process, nanos);
         }
         if (!leasesHaveEnded) return null;
         acceptedBallot = promisedBallot;

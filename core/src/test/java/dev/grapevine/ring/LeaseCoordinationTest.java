@@ -38,13 +38,14 @@ class LeaseCoordinationTest {
 
     private final FixedContext context = new FixedContext();
     private final Holdings holdings = new Holdings();
-    private final LeaseCoordination coordination = new LeaseCoordination(holdings, context);
+    private LeaseCoordination coordination;
     private int weight = WEIGHT;
     private Process self = Process.PROTOTYPE;
 
     @BeforeEach
     void start() {
         for (int id = 1; id <= 4; id++) context.members.add(FixedContext.participant(id, EXPECTED, WEIGHT));
+        coordination = new LeaseCoordination(RingSettings.of(EXPECTED), holdings, context);
         advance();
         receive(new Poll(1, 0, 0));
         self = context.sent(PollReply.class).getLast().process();
@@ -61,20 +62,21 @@ class LeaseCoordinationTest {
 
     private void commit(List<Process> voters, Process... owners) {
         List<Entry> entries = Stream.of(owners)
-                .map(owner -> new Entry(owner, WEIGHT, EXPECTED, EPOCH, EPOCH))
+                .map(owner -> new Entry(owner, WEIGHT, FixedContext.ATTRIBUTES, EPOCH, EPOCH))
                 .toList();
-        receive(new Commit(new Configuration(EPOCH, EPOCH, EPOCH, EXPECTED, voters, "", entries)));
+        receive(new Commit(
+                new Configuration(EPOCH, EPOCH, EPOCH, EXPECTED, voters, "", entries, Configuration.ANYONE)));
     }
 
     private void grantLease(Process... voters) {
         int round = context.sent(Renew.class).getLast().round();
-        for (Process voter : voters) receive(new Renewal(EPOCH, voter.id(), round, true));
+        for (Process voter : voters) receive(new Renewal(EPOCH, voter.id(), round, true, LeaseTime.MAX_MILLIS, 0));
     }
 
     /** Lets time pass until the node sends a message of this type. */
     private <T extends RingMessage.Body> T next(Class<T> type) {
         context.sent.clear();
-        long untilNanos = context.nowNanos + Lease.PROMISE_NANOS;
+        long untilNanos = context.nowNanos + LeaseTime.DEFAULT.promiseNanos();
         while (context.sent(type).isEmpty() && context.nowNanos < untilNanos) {
             context.nowNanos += Lease.RETRY_NANOS;
             advance();
@@ -126,7 +128,7 @@ class LeaseCoordinationTest {
         Poll poll = next(Poll.class);
         Process restarted = new Process("n3", 33);
         for (Process member : List.of(self, N2, restarted))
-            receive(new PollReply(poll.id(), member, WEIGHT, EXPECTED, EPOCH, EPOCH, 0));
+            receive(new PollReply(poll.id(), member, WEIGHT, FixedContext.ATTRIBUTES, EPOCH, EPOCH, 0, false));
         grantLease(N2, N4);
         assertThat(next(Poll.class).nextEpoch())
                 .as("the epoch for which members are to give up their votes")
@@ -137,7 +139,12 @@ class LeaseCoordinationTest {
     void aVoterWithoutAnEntryCanGiveUpItsSeat() {
         commit(List.of(self, N2, N3), self, N2);
         grantLease(self, N2, N3);
-        receive(new Renew(EPOCH, N3.id(), 0, new Report("", Coordination.ABSENT, EXPECTED, false, true)));
+        receive(new Renew(
+                EPOCH,
+                N3.id(),
+                0,
+                new Report("", Coordination.ABSENT, FixedContext.ATTRIBUTES, false, true, false),
+                0));
         promise(next(Prepare.class)); // the pre-vote
         promise(context.sent(Prepare.class).getLast());
         assertThat(next(Accept.class).proposal().next().voters()).containsExactly(self, N2);

@@ -16,19 +16,19 @@ class LeaseGrantsTest {
     private static final Process C = new Process("c", 3);
 
     private final FixedContext context = new FixedContext();
-    private final Lease lease = new Lease(0);
+    private final Lease lease = new Lease(LeaseTime.DEFAULT, 0);
 
     private static Configuration configuration(long epoch, long votersEpoch, Process... voters) {
-        return new Configuration(epoch, 1, votersEpoch, 3, List.of(voters), "", List.of());
+        return new Configuration(epoch, 1, votersEpoch, 3, List.of(voters), "", List.of(), Configuration.ANYONE);
     }
 
     /** Returns whether a grant by A before the change and one by B after it make a lease. */
     private boolean grantsAddUpAcross(Configuration next) {
         lease.onConfiguration(configuration(1, 1, A, B, C));
         int round = lease.startRound(context);
-        lease.onRenewal(new Renewal(1, A.id(), round, true), 0);
+        lease.onRenewal(new Renewal(1, A.id(), round, true, LeaseTime.MAX_MILLIS, 0), 0);
         lease.onConfiguration(next);
-        lease.onRenewal(new Renewal(next.epoch(), B.id(), round, true), 0);
+        lease.onRenewal(new Renewal(next.epoch(), B.id(), round, true, LeaseTime.MAX_MILLIS, 0), 0);
         return !context.hasPassed(lease.until());
     }
 

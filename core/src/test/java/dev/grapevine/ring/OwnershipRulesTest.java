@@ -62,14 +62,16 @@ class OwnershipRulesTest {
     @Test
     void aRepeatedPrepareGetsItsPromiseAgain() {
         Voter voter = new Voter(1);
-        voter.onConfiguration(new Configuration(1, 1, 1, 1, List.of(new Process("a", 1)), "", List.of()), 0);
+        voter.onConfiguration(
+                new Configuration(1, 1, 1, 1, List.of(new Process("a", 1)), "", List.of(), Configuration.ANYONE), 0);
         voter.onPrepare(new RingMessage.Prepare(1, 7), 0);
         assertThat(voter.onPrepare(new RingMessage.Prepare(1, 7), 0)).isInstanceOf(RingMessage.Promise.class);
     }
 
     @Test
     void aBusyMemberIsStillBusyAfterDecoding() {
-        var busy = new RingMessage.PollReply(1, new Process("a", 1), 1, 3, 1, 1, RingMessage.PollReply.BUSY);
+        var busy = new RingMessage.PollReply(
+                1, new Process("a", 1), 1, FixedContext.ATTRIBUTES, 1, 1, RingMessage.PollReply.BUSY, false);
         Fields out = Fields.growingWriter();
         busy.visitFields(out);
         assertThat(busy.visitFields(Fields.reader(ByteBuffer.wrap(out.toByteArray()))))

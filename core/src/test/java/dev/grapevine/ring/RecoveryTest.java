@@ -20,7 +20,7 @@ class RecoveryTest {
     private static final int EXPECTED = 3;
 
     private final FixedContext context = new FixedContext();
-    private final Recovery recovery = new Recovery();
+    private final Recovery recovery = new Recovery(null);
 
     private void setPresent(int... ids) {
         context.members.clear();
@@ -30,7 +30,8 @@ class RecoveryTest {
     private void configure(String lastLeaver, int... voterIds) {
         List<Process> voters =
                 IntStream.of(voterIds).mapToObj(id -> new Process("n" + id, id)).toList();
-        recovery.onConfiguration(new Configuration(1, 1, 1, EXPECTED, voters, lastLeaver, List.of()));
+        recovery.onConfiguration(
+                new Configuration(1, 1, 1, EXPECTED, voters, lastLeaver, List.of(), Configuration.ANYONE));
     }
 
     private void advanceOneSecond() {

@@ -25,9 +25,9 @@ class VoterTest {
 
     private static Configuration configuration(long epoch, long votersEpoch, List<Process> voters, Process... members) {
         List<Entry> entries = List.of(members).stream()
-                .map(member -> new Entry(member, 1, 3, 1, 1))
+                .map(member -> new Entry(member, 1, FixedContext.ATTRIBUTES, 1, 1))
                 .toList();
-        return new Configuration(epoch, 1, votersEpoch, 3, voters, "", entries);
+        return new Configuration(epoch, 1, votersEpoch, 3, voters, "", entries, Configuration.ANYONE);
     }
 
     @BeforeEach
@@ -40,10 +40,13 @@ class VoterTest {
         voter.onPrepare(new Prepare(1, 7), NOW);
         assertThat(voter.grant(C.id(), NOW)).isTrue();
         Accept evict = new Accept(1, 7, new Proposal(configuration(2, 1, List.of(A, B), A, B), List.of(C.id())));
-        assertThat(voter.onAccept(evict, NOW + Lease.PROMISE_NANOS - 1)).isNull();
-        assertThat(voter.grant(C.id(), NOW + Lease.PROMISE_NANOS - 1)).isFalse();
-        assertThat(voter.onAccept(evict, NOW + Lease.PROMISE_NANOS)).isEqualTo(new Accepted(1, 7, A.id()));
-        assertThat(voter.grant(B.id(), NOW + Lease.PROMISE_NANOS)).isTrue();
+        assertThat(voter.onAccept(evict, NOW + LeaseTime.DEFAULT.promiseNanos() - 1))
+                .isNull();
+        assertThat(voter.grant(C.id(), NOW + LeaseTime.DEFAULT.promiseNanos() - 1))
+                .isFalse();
+        assertThat(voter.onAccept(evict, NOW + LeaseTime.DEFAULT.promiseNanos()))
+                .isEqualTo(new Accepted(1, 7, A.id()));
+        assertThat(voter.grant(B.id(), NOW + LeaseTime.DEFAULT.promiseNanos())).isTrue();
     }
 
     @Test
@@ -55,7 +58,7 @@ class VoterTest {
     @Test
     void newVotersWaitOutTheLeasesOfTheOldOnes() {
         voter.onConfiguration(configuration(2, 2, List.of(A, C), A, B, C), NOW);
-        assertThat(voter.firstExpiryNanos()).isEqualTo(NOW + Lease.PROMISE_NANOS);
+        assertThat(voter.firstExpiryNanos()).isEqualTo(NOW + LeaseTime.DEFAULT.promiseNanos());
     }
 
     @Test

@@ -47,7 +47,7 @@ final class LeaseChecker implements Observer {
 
     LeaseChecker(Simulation sim, int expectedMembers, BiConsumer<String, String> onViolation) {
         this.sim = sim;
-        this.settings = new RingSettings(expectedMembers, "", "");
+        this.settings = RingSettings.of(expectedMembers);
         this.onViolation = onViolation;
     }
 
@@ -68,6 +68,7 @@ final class LeaseChecker implements Observer {
         Holder holder = running.get(host.index());
         if (holder == null || !(effect instanceof Effect.Publish(RingEvent event))) return;
         switch (event) {
+            case RingEvent.CallArbiter call -> {} // these nodes have none
             case RingEvent.Changed changed -> {
                 holder.hasGained |= !changed.owned().equals(holder.owned);
                 holder.owned = changed.owned();

@@ -1,0 +1,46 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.internal.OpenRing;
+import dev.grapevine.membership.Member;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.Hash;
+import java.util.List;
+
+/**
+ * What the voters know about a member. It is part of the configuration, so that they all plan from the same facts.
+ *
+ * @param expected its {@link RingSettings#expected}
+ * @param zone a hash of its tag {@code zone}; 0 without one
+ * @param host likewise, of its tag {@code host}
+ */
+record Attributes(int expected, LeaseTime leaseTime, ArbiterUse arbiter, int zone, int host) {
+    static final Attributes PROTOTYPE = new Attributes(1, LeaseTime.DEFAULT, ArbiterUse.NEVER, 0, 0);
+    private static final int MAX_HASH = (1 << 21) - 1; // three bytes as a varint
+    private static final List<ArbiterUse> USES = List.of(ArbiterUse.values());
+
+    static Attributes of(RingSettings settings, Member member) {
+        return new Attributes(
+                settings.expected(),
+                settings.leaseTime(),
+                settings.arbiter(),
+                hash(member.zone()),
+                hash(member.tags().asMap().getOrDefault("host", "")));
+    }
+
+    private static int hash(String tag) {
+        return tag.isEmpty() ? 0 : 1 + Math.floorMod(Hash.of(tag), MAX_HASH);
+    }
+
+    boolean sharesHostWith(Attributes other) {
+        return host != 0 && host == other.host;
+    }
+
+    Attributes visitFields(Fields f) {
+        return new Attributes(
+                f.varint(expected, 1, OpenRing.MAX_EXPECTED),
+                leaseTime.visitFields(f),
+                f.enumValue(arbiter, USES),
+                f.varint(zone, 0, MAX_HASH),
+                f.varint(host, 0, MAX_HASH));
+    }
+}

@@ -1,0 +1,56 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.ring.Configuration.Entry;
+import dev.grapevine.wire.Hash;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+
+/** Spreads the voters over zones, and within a zone over hosts, so that the loss of one costs the fewest votes. */
+final class VoterPlacement {
+    private VoterPlacement() {}
+
+    /**
+     * Returns up to {@code seats} voters. Those that are seated stay unless another spreads better, and only one moves
+     * at a time.
+     */
+    static List<Entry> choose(int seats, List<Entry> seated, List<Entry> spares) {
+        List<Entry> voters = new ArrayList<>(seated);
+        List<Entry> candidates = new ArrayList<>(spares);
+        while (voters.size() > seats) voters.remove(Collections.max(voters, preference(voters)));
+        while (voters.size() < seats && !candidates.isEmpty()) {
+            voters.add(Collections.min(candidates, preference(voters)));
+            candidates.remove(voters.getLast());
+        }
+        return voters.equals(seated) && !candidates.isEmpty() ? improved(voters, candidates) : voters;
+    }
+
+    private static List<Entry> improved(List<Entry> voters, List<Entry> candidates) {
+        for (Entry voter : voters) {
+            List<Entry> others = new ArrayList<>(voters);
+            others.remove(voter);
+            Entry best = Collections.min(candidates, preference(others));
+            if (cost(best, others) >= cost(voter, others)) continue;
+            others.add(best);
+            return others;
+        }
+        return voters;
+    }
+
+    private static Comparator<Entry> preference(List<Entry> voters) {
+        return Comparator.comparingInt((Entry entry) -> cost(entry, voters))
+                .thenComparingLong(entry -> Hash.of(entry.name()));
+    }
+
+    /** Counts the other voters that would fail together with this one. One in its zone outweighs all on its host. */
+    private static int cost(Entry entry, List<Entry> voters) {
+        int cost = 0;
+        for (Entry voter : voters) {
+            if (voter.id() == entry.id()) continue;
+            if (voter.attributes().zone() == entry.attributes().zone()) cost += Configuration.MAX_SEATS;
+            if (voter.attributes().sharesHostWith(entry.attributes())) cost++;
+        }
+        return cost;
+    }
+}
