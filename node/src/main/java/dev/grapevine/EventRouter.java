@@ -1,7 +1,7 @@
 package dev.grapevine;
 
-import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.core.Event;
+import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
@@ -25,7 +25,8 @@ final class EventRouter implements MachineObserver {
     private final @Nullable EventLogger logger;
     private final List<Event> early = new ArrayList<>(); // buffered until the internal handler is set; guarded by this
     private @Nullable Consumer<? super Event> internalHandler; // guarded by this
-    private volatile Runnable onJoinOrFailure = () -> {}; private volatile long version;
+    private volatile Runnable onJoinOrFailure = () -> {};
+    private volatile long version;
     private volatile int live;
     private volatile long generation;
     private boolean hasMembershipChanged; // since the last afterInput; used on the event loop only
@@ -58,9 +59,11 @@ final class EventRouter implements MachineObserver {
     }
 
     /** Sets a handler that is called on the event loop and must not block. */
-void onJoinOrFailure(Runnable handler) { onJoinOrFailure = handler; }
+    void onJoinOrFailure(Runnable handler) {
+        onJoinOrFailure = handler;
+    }
 
-private synchronized void routeInternally(Event event) {
+    private synchronized void routeInternally(Event event) {
         if (internalHandler == null) early.add(event);
         else internalHandler.accept(event);
     }
@@ -69,8 +72,10 @@ private synchronized void routeInternally(Event event) {
     public boolean wants(Event event) {
         // First, or a quick listener would read a member list that is older than its event.
         if (event instanceof MemberChanged) publishMembership();
-        if (event instanceof MemberChanged change && (change.kind() == Kind.JOINED || change.kind() == Kind.RETURNED || change.kind() == Kind.FAILED)) onJoinOrFailure.run();
-if (store != null) store.accept(event);
+        if (event instanceof MemberChanged change
+                && (change.kind() == Kind.JOINED || change.kind() == Kind.RETURNED || change.kind() == Kind.FAILED))
+            onJoinOrFailure.run();
+        if (store != null) store.accept(event);
         health.onEvent(event);
         if (logger != null) logger.onEvent(event);
         boolean isInternal =

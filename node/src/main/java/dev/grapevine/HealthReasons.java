@@ -32,9 +32,11 @@ final class HealthReasons {
                 : of(Kind.NOT_JOINED, "no seed has responded: " + providerProblems);
     }
 
-    static Reason noColdStart(String blocker) { return of(Kind.NOT_JOINED, "a cluster is running already, but " + blocker); }
+    static Reason noColdStart(String blocker) {
+        return of(Kind.NOT_JOINED, "a cluster is running already, but " + blocker);
+    }
 
-static Reason nameConflict(Member holder) {
+    static Reason nameConflict(Member holder) {
         return of(
                 Kind.NAME_CONFLICT,
                 "the name " + holder.name() + " is already in use by the node at " + holder.address()

@@ -25,7 +25,6 @@ final class NodeConfig {
     @Nullable
     Arbiter arbiter;
 
-
     String cluster = "default";
     Profile profile = Profile.LAN;
 

@@ -48,11 +48,15 @@ public interface ProtocolContext {
         return isJoining() && !isAwaitingSeeds();
     }
 
-/** Returns why this node will not assume a cold start however long it waits; empty if it will. */
-default String coldStartBlocker() { return ""; }
+    /** Returns why this node will not assume a cold start however long it waits; empty if it will. */
+    default String coldStartBlocker() {
+        return "";
+    }
 
-/** Returns whether no live member has this address, but a failed one does or a seed provider may list it. */
-default boolean mayBeUnreachableAt(Address address) { return false; }
+    /** Returns whether no live member has this address, but a failed one does or a seed provider may list it. */
+    default boolean mayBeUnreachableAt(Address address) {
+        return false;
+    }
 
     /** Returns whether this node is excluded from the cluster because another one has its name. */
     default boolean hasNameConflict() {

@@ -126,7 +126,9 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         return isInSync;
     }
 
-boolean lacksInSyncPeer() { return !isInSync && inSyncMembers.isEmpty(); }
+    boolean lacksInSyncPeer() {
+        return !isInSync && inSyncMembers.isEmpty();
+    }
 
     /** Returns whether newcomers depend on members like this one: it is in sync and has data. */
     boolean hasDataToVouchFor() {
@@ -206,7 +208,8 @@ boolean lacksInSyncPeer() { return !isInSync && inSyncMembers.isEmpty(); }
     /** Returns whether a process is known to have ended, so that waiting cannot bring its data back. */
     private static boolean hasEnded(Identity identity, ProtocolContext context) {
         Member member = context.member(identity.name());
-        return member == null || member.status() == Status.LEFT || member.generation() > identity.generation(); }
+        return member == null || member.status() == Status.LEFT || member.generation() > identity.generation();
+    }
 
     private void removeEndedMembers(ProtocolContext context) {
         if (inSyncMembers.removeIf(identity -> hasEnded(identity, context)) && inSyncMembers.isEmpty())
@@ -365,14 +368,16 @@ boolean lacksInSyncPeer() { return !isInSync && inSyncMembers.isEmpty(); }
                 || wait.targets.values().stream().anyMatch(Target::knowsInSyncMember))
             return "no member that is in sync can be reached";
         if (context.isAwaitingSeeds()) return "no member is in sync yet, and some seeds have not responded";
-        
-        return 2L * context.liveMembers() > context.freshSnapshot().members().size() ? null
+
+        return 2L * context.liveMembers() > context.freshSnapshot().members().size()
+                ? null
                 : "most members failed before they responded; if they are gone for good, remove them with forceLeave";
     }
 
     private TimedOut describe(Wait wait, ProtocolContext context) {
-        if (!wait.hasInSyncTarget() && !context.coldStartBlocker().isEmpty()) return new TimedOut("a cluster is running already, but " + context.coldStartBlocker(), List.of());
-if (context.isJoining()) return new TimedOut("no seed has responded yet", List.of());
+        if (!wait.hasInSyncTarget() && !context.coldStartBlocker().isEmpty())
+            return new TimedOut("a cluster is running already, but " + context.coldStartBlocker(), List.of());
+        if (context.isJoining()) return new TimedOut("no seed has responded yet", List.of());
         List<String> withData = new ArrayList<>();
         List<String> silent = new ArrayList<>();
         for (Member member : context.freshSnapshot().members()) {

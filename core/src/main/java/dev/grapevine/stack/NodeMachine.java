@@ -394,7 +394,10 @@ public final class NodeMachine implements Machine {
             protocols.onSendFailed(peer, context);
         }
 
-@Override public void onMismatch(Address peer) { membership.onMismatch(peer, context.nowNanos); }
+        @Override
+        public void onMismatch(Address peer) {
+            membership.onMismatch(peer, context.nowNanos);
+        }
 
         @Override
         public void onExchangeAccepted(Address peer, int id) {
@@ -595,9 +598,15 @@ public final class NodeMachine implements Machine {
             return membership.isAwaitingSeeds(nowNanos);
         }
 
-@Override public String coldStartBlocker() { return membership.coldStartBlocker(); }
+        @Override
+        public String coldStartBlocker() {
+            return membership.coldStartBlocker();
+        }
 
-@Override public boolean mayBeUnreachableAt(Address address) { return membership.mayBeUnreachableAt(address); }
+        @Override
+        public boolean mayBeUnreachableAt(Address address) {
+            return membership.mayBeUnreachableAt(address);
+        }
 
         @Override
         public List<Address> samplePeers(int count) {
@@ -671,9 +680,11 @@ public final class NodeMachine implements Machine {
     }
 
     /** Returns whether neither this node nor a member that it knows has completed an initial sync. */
-public boolean lacksInSyncPeer() { return protocols.get(InitialSync.class).lacksInSyncPeer(); }
+    public boolean lacksInSyncPeer() {
+        return protocols.get(InitialSync.class).lacksInSyncPeer();
+    }
 
-/** Returns what tracks how current that state is. */
+    /** Returns what tracks how current that state is. */
     public StalenessTracker staleness() {
         return protocols.get(StalenessTracker.class);
     }

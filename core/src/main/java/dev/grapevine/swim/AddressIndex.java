@@ -1,14 +1,14 @@
 package dev.grapevine.swim;
 
-import java.util.List;
-import java.util.ArrayList;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Hash;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,13 +62,18 @@ final class AddressIndex {
         return best;
     }
 
-/** Returns the failed members with this main address. */
-List<MemberState> failedAt(Address address) { if (slots.length == 0) rebuild();
-List<MemberState> failed = new ArrayList<>(0);
-for (int i = slot(address); slots[i] != 0; i = i + 1 & slots.length - 1) { int row = slots[i] - 1;
-if (row >= table.size() || table.member(row).status() != Status.FAILED) continue;
-if (table.member(row).address().equals(address) && !failed.contains(table.state(row))) failed.add(table.state(row)); }
-return failed; }
+    /** Returns the failed members with this main address. */
+    List<MemberState> failedAt(Address address) {
+        if (slots.length == 0) rebuild();
+        List<MemberState> failed = new ArrayList<>(0);
+        for (int i = slot(address); slots[i] != 0; i = i + 1 & slots.length - 1) {
+            int row = slots[i] - 1;
+            if (row >= table.size() || table.member(row).status() != Status.FAILED) continue;
+            if (table.member(row).address().equals(address) && !failed.contains(table.state(row)))
+                failed.add(table.state(row));
+        }
+        return failed;
+    }
 
     /** Returns the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the member that has or last had this address; 0 if that is not known. */
     int nameTagAt(Address address) {

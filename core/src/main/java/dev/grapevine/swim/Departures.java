@@ -1,14 +1,15 @@
 package dev.grapevine.swim;
 
-import java.util.List;
-import java.util.ArrayList;
-import java.util.Set;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import dev.grapevine.swim.Message.Update.Left.Cause;
 import dev.grapevine.membership.Status;
+import dev.grapevine.swim.Message.Update.Left.Cause;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
 /**
  * Decides which failed members are gone for good, so that they are listed as left and count for nothing: those whose
  * address another member has taken, and those that the platform's listing has dropped. The second is no proof of death,
@@ -20,7 +21,10 @@ final class Departures {
     private final Map<String, Address> unlisted = new LinkedHashMap<>(); // by name; they are gone once they fail
     private Set<Address> listed = Set.of(); // never iterated in order
 
-    Departures(MembershipContext context, MemberList memberList) { this.context = context; this.memberList = memberList; }
+    Departures(MembershipContext context, MemberList memberList) {
+        this.context = context;
+        this.memberList = memberList;
+    }
 
     /** Handles a complete listing that includes this node. It may cover only some of the cluster's applications. */
     void onListing(Set<Address> next) {

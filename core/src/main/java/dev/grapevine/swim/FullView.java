@@ -98,7 +98,9 @@ final class FullView implements ViewStrategy {
     }
 
     @Override
-    public void onProbeInterval() { memberList.departures.onProbeInterval(); }
+    public void onProbeInterval() {
+        memberList.departures.onProbeInterval();
+    }
 
     @Override
     public void onProbeFailed(MemberState member, List<Observation> observations) {

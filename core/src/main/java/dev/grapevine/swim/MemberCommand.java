@@ -66,8 +66,17 @@ public sealed interface MemberCommand extends Command {
      * @param isCurrent whether every provider has answered its last poll
      * @param coldStartTimeoutNanos how long the seeds of the first complete list may stay silent before they count as down
      */
-    record ProvideSeeds(List<String> seeds, List<String> ready, List<String> running, boolean isComplete, boolean isCurrent, long coldStartTimeoutNanos) implements MemberCommand {
-        public ProvideSeeds { ready = List.copyOf(ready); running = List.copyOf(running);
+    record ProvideSeeds(
+            List<String> seeds,
+            List<String> ready,
+            List<String> running,
+            boolean isComplete,
+            boolean isCurrent,
+            long coldStartTimeoutNanos)
+            implements MemberCommand {
+        public ProvideSeeds {
+            ready = List.copyOf(ready);
+            running = List.copyOf(running);
             seeds = List.copyOf(seeds);
         }
     }

@@ -1,6 +1,5 @@
 package dev.grapevine.swim;
 
-import dev.grapevine.swim.Message.Update.Left.Cause;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -8,6 +7,7 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Message.Update;
+import dev.grapevine.swim.Message.Update.Left.Cause;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +29,7 @@ final class MemberList {
     /** This node itself. */
     final LocalMember self;
 
-final Departures departures;
+    final Departures departures;
 
     private final MembershipContext context;
     private final ProbeOrder order;
@@ -39,7 +39,9 @@ final Departures departures;
 
     MemberList(MembershipContext context, SeedList seeds) {
         this.context = context;
-        self = new LocalMember(context, this, seeds); departures = new Departures(context, this); seeds.onListing(departures::onListing);
+        self = new LocalMember(context, this, seeds);
+        departures = new Departures(context, this);
+        seeds.onListing(departures::onListing);
         order = new ProbeOrder(context.table, context.self.row);
     }
 
@@ -184,11 +186,12 @@ final Departures departures;
         context.disseminate(left.forwarded());
     }
 
-    private void markLeft(
-            MemberState state,
-            Member departed, Update.Left left, @Nullable Address receivedFrom) {
+    private void markLeft(MemberState state, Member departed, Update.Left left, @Nullable Address receivedFrom) {
         Member before = state.member;
-        replace(state, departed.withStatus(Status.LEFT, left.incarnation())); state.provenance = context.provenance(state.provenance.from(), left.hops()); publishChange(Kind.LEFT, state, before, evidence(state.member, left.by(), receivedFrom, left.hops(), left.reason()));
+        replace(state, departed.withStatus(Status.LEFT, left.incarnation()));
+        state.provenance = context.provenance(state.provenance.from(), left.hops());
+        publishChange(
+                Kind.LEFT, state, before, evidence(state.member, left.by(), receivedFrom, left.hops(), left.reason()));
         context.timers.set(
                 new Timer.ReapDue(before.name()), context.nowNanos + context.settings.tombstoneTimeoutNanos());
     }
@@ -296,7 +299,7 @@ final Departures departures;
     void reap(String name) {
         MemberState state = context.table.state(name);
         if (state == null || state.member.isLive()) return;
-        
+
         if (state.member.status() == Status.LEFT) drop(state, "tombstone expired");
         else remove(state, "", Cause.REAPED);
     }
@@ -304,15 +307,16 @@ final Departures departures;
     /** Forces a failed member to leave: every node then lists it as left. */
     void forceLeave(String name) {
         MemberState state = context.table.state(name);
-        if (state != null && state.member.status() == Status.FAILED)
-            remove(state, context.selfName(), Cause.ANNOUNCED);
+        if (state != null && state.member.status() == Status.FAILED) remove(state, context.selfName(), Cause.ANNOUNCED);
     }
 
     /** Makes every node list a failed member as left; see {@link Update.Left}. */
-void remove(MemberState state, String by, Cause cause) {
+    void remove(MemberState state, String by, Cause cause) {
         Member member = state.member;
         long incarnation = Math.min(Member.MAX_INCARNATION, member.incarnation() + 1);
-        Update.Left left = new Update.Left(member.name(), member.generation(), incarnation, by, 0, cause); markLeft(state, member, left, null); context.disseminate(left);
+        Update.Left left = new Update.Left(member.name(), member.generation(), incarnation, by, 0, cause);
+        markLeft(state, member, left, null);
+        context.disseminate(left);
     }
 
     /** Drops every member but this node. */

@@ -49,7 +49,6 @@ public final class Membership {
         /** Gives this node a new generation. */
         record NewGeneration() implements Input {}
 
-
         /** Replaces the rings in this node's record. */
         record SetRings(List<OpenRing> rings) implements Input {}
 
@@ -315,16 +314,23 @@ public final class Membership {
         return seeds.isAwaitingSeeds(nowNanos);
     }
 
-/** Notes that the process at this address has another key, certificate, cluster name or version. */
-public void onMismatch(Address peer, long nowNanos) { context.nowNanos = nowNanos; seeds.onMismatch(peer); }
+    /** Notes that the process at this address has another key, certificate, cluster name or version. */
+    public void onMismatch(Address peer, long nowNanos) {
+        context.nowNanos = nowNanos;
+        seeds.onMismatch(peer);
+    }
 
-/** Returns why this node will not assume a cold start however long it waits; empty if it will. */
-public String coldStartBlocker() { return seeds.coldStartBlocker(context.nowNanos); }
+    /** Returns why this node will not assume a cold start however long it waits; empty if it will. */
+    public String coldStartBlocker() {
+        return seeds.coldStartBlocker(context.nowNanos);
+    }
 
-/** Returns whether a process that this node cannot reach may run at this address: it has failed, or may be listed. */
-public boolean mayBeUnreachableAt(Address address) { Member member = memberAt(address);
-if (member != null && member.isLive()) return false;
-return !context.table.addresses.failedAt(address).isEmpty() || seeds.mayBeListed(address); }
+    /** Returns whether a process that this node cannot reach may run at this address: it has failed, or may be listed. */
+    public boolean mayBeUnreachableAt(Address address) {
+        Member member = memberAt(address);
+        if (member != null && member.isLive()) return false;
+        return !context.table.addresses.failedAt(address).isEmpty() || seeds.mayBeListed(address);
+    }
 
     /** Returns the number of members that are alive or suspect. Includes this node until it has left. */
     public int liveMembers() {

@@ -161,7 +161,8 @@ public sealed interface Message extends Encodable, NamesSender {
                     new Suspect(name, generation, incarnation, reporter, nextHops);
                 case Failed(String name, long generation, long incarnation, FailureReport report, int hops) ->
                     new Failed(name, generation, incarnation, report, nextHops);
-                case Left(String name, long generation, long incarnation, String by, int hops, Left.Cause cause) -> new Left(name, generation, incarnation, by, nextHops, cause);
+                case Left(String name, long generation, long incarnation, String by, int hops, Left.Cause cause) ->
+                    new Left(name, generation, incarnation, by, nextHops, cause);
             };
         }
 
@@ -185,26 +186,35 @@ public sealed interface Message extends Encodable, NamesSender {
          *
          * @param by the member that vouches for the end of its process; empty if that is only presumed
          */
-record Left(String name, long generation, long incarnation, String by, int hops, Cause cause) implements Update {
-/** How that became known. */
-public enum Cause {
-/** It left, or an operator said so on {@code by}. */
-ANNOUNCED,
-/** It had failed, and {@code by} answers at its address. */
-REPLACED,
-/** It had failed, and a seed provider has dropped it. */
-UNLISTED,
-/** It had been failed for too long. */
-REAPED }
+        record Left(String name, long generation, long incarnation, String by, int hops, Cause cause)
+                implements Update {
+            /** How that became known. */
+            public enum Cause {
+                /** It left, or an operator said so on {@code by}. */
+                ANNOUNCED,
+                /** It had failed, and {@code by} answers at its address. */
+                REPLACED,
+                /** It had failed, and a seed provider has dropped it. */
+                UNLISTED,
+                /** It had been failed for too long. */
+                REAPED
+            }
 
-/** Creates an {@link Cause#ANNOUNCED} leave. */
-public Left(String name, long generation, long incarnation, String by, int hops) { this(name, generation, incarnation, by, hops, Cause.ANNOUNCED); }
+            /** Creates an {@link Cause#ANNOUNCED} leave. */
+            public Left(String name, long generation, long incarnation, String by, int hops) {
+                this(name, generation, incarnation, by, hops, Cause.ANNOUNCED);
+            }
 
-String reason() { return switch (cause) {
-case ANNOUNCED -> by.equals(name) ? "graceful leave" : by.isEmpty() ? "left or was reaped" : "removed by " + by;
-case REPLACED -> "it had failed, and " + by + " has taken its address";
-case UNLISTED -> "it had failed, and the seed provider no longer lists it";
-case REAPED -> "it had been failed for longer than reapFailedAfter"; }; } }
+            String reason() {
+                return switch (cause) {
+                    case ANNOUNCED ->
+                        by.equals(name) ? "graceful leave" : by.isEmpty() ? "left or was reaped" : "removed by " + by;
+                    case REPLACED -> "it had failed, and " + by + " has taken its address";
+                    case UNLISTED -> "it had failed, and the seed provider no longer lists it";
+                    case REAPED -> "it had been failed for longer than reapFailedAfter";
+                };
+            }
+        }
     }
 
     /**

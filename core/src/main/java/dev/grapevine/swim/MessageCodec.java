@@ -29,7 +29,7 @@ final class MessageCodec {
     private static final List<ProbeResult> PROBE_RESULTS = List.of(ProbeResult.values());
 
     private static final List<Update.Left.Cause> CAUSES = List.of(Update.Left.Cause.values());
-private static final Address ADDRESS = Address.loopback(1);
+    private static final Address ADDRESS = Address.loopback(1);
     private static final Member MEMBER = new Member("-", 0, 0, Status.ALIVE, ADDRESS, Tags.NONE, 1, 1);
     private static final OpenRing RING = new OpenRing(0, 0, 0);
     private static final int HAS_RINGS = 0x80; // in a member's status byte
@@ -122,13 +122,20 @@ private static final Address ADDRESS = Address.loopback(1);
                         incarnation(incarnation, f),
                         report(report, f),
                         f.u8(hops));
-            case Update.Left(String name, long generation, long incarnation, String by, int hops, Update.Left.Cause cause) ->
+            case Update.Left(
+                    String name,
+                    long generation,
+                    long incarnation,
+                    String by,
+                    int hops,
+                    Update.Left.Cause cause) ->
                 new Update.Left(
                         name(name, f),
                         generation(generation, f),
                         incarnation(incarnation, f),
                         f.string(by, 0, Member.MAX_NAME_BYTES),
-                        f.u8(hops), f.hasMore(cause != CAUSES.getFirst()) ? f.enumValue(cause, CAUSES) : CAUSES.getFirst());
+                        f.u8(hops),
+                        f.hasMore(cause != CAUSES.getFirst()) ? f.enumValue(cause, CAUSES) : CAUSES.getFirst());
             case Announce(int sequence, long from, long to, Kind kind, List<Member> members, List<Member> others) ->
                 new Announce(
                         sequence(sequence, f),

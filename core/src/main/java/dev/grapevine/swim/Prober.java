@@ -92,7 +92,8 @@ final class Prober {
     private static final int CANDIDATES_PER_RELAY = 3;
 
     private final MembershipContext context;
-    private final SuspicionTracker suspicions; private final Departures departures;
+    private final SuspicionTracker suspicions;
+    private final Departures departures;
     private final RttEstimator rtt = new RttEstimator();
     private final Map<Integer, Probe> probes = new LinkedHashMap<>();
     private final Map<Integer, Relay> relays = new LinkedHashMap<>();
@@ -101,7 +102,8 @@ final class Prober {
     private ToLongBiFunction<Member, Member> detour = (relay, target) -> -1;
     private Predicate<Address> usesTcp = address -> false;
 
-    Prober(MembershipContext context, SuspicionTracker suspicions, Departures departures) { this.departures = departures;
+    Prober(MembershipContext context, SuspicionTracker suspicions, Departures departures) {
+        this.departures = departures;
         this.context = context;
         this.suspicions = suspicions;
     }
@@ -422,7 +424,8 @@ final class Prober {
             provenRelay = probe.relays.get(relayAt(probe, from.address()));
         if (!isDirect && probe.udpTimedOut)
             context.effects.add(new Membership.Effect.DirectProbeFailed(state.member.address()));
-        probe.callback.accept(true); departures.onAck(probe.target, probe.startedNanos);
+        probe.callback.accept(true);
+        departures.onAck(probe.target, probe.startedNanos);
         if (type != ProbeType.INDIRECT && probe.digest != 0)
             context.effects.add(new Membership.Effect.DigestCompared(
                     state.member.address(), ack.digest() == 0, probe.startedNanos));

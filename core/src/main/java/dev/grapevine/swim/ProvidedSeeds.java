@@ -1,7 +1,5 @@
 package dev.grapevine.swim;
 
-import java.util.function.Consumer;
-import java.util.function.Function;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import java.util.ArrayList;
@@ -10,6 +8,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The seeds that seed providers currently list. Unlike configured seeds they come and go, and there may be thousands.
@@ -24,10 +24,12 @@ final class ProvidedSeeds {
     private final Set<Address> listed = new HashSet<>(); // these three are never iterated in order
     private final Set<Address> ownAddresses = new HashSet<>();
     private final Set<Address> responded = new HashSet<>(); // only with a partial view
-    private List<SeedName> ready = List.of(); private List<SeedName> running = List.of();
-private Consumer<Set<Address>> listingListener = addresses -> {};
-private boolean isCurrent; private boolean hasUnjoinedReadySeed; // as of the last list or retry, while seeds were awaited
-private boolean isInUse;
+    private List<SeedName> ready = List.of();
+    private List<SeedName> running = List.of();
+    private Consumer<Set<Address>> listingListener = addresses -> {};
+    private boolean isCurrent;
+    private boolean hasUnjoinedReadySeed; // as of the last list or retry, while seeds were awaited
+    private boolean isInUse;
     private boolean isComplete; // every provider has answered
     private boolean wasAccountedFor; // at some time, every seed was a live member or this node
     private long awaitUntilNanos = Long.MIN_VALUE;
@@ -37,13 +39,18 @@ private boolean isInUse;
         this.context = context;
     }
 
-    void onListing(Consumer<Set<Address>> listener) { listingListener = listener; }
+    void onListing(Consumer<Set<Address>> listener) {
+        listingListener = listener;
+    }
 
-/** Replaces the list. Changes nothing if a seed is malformed. */
-void set(MemberCommand.ProvideSeeds command, Function<List<String>, List<SeedName>> parser, boolean hasJoined) {
-List<SeedName> names = parser.apply(command.seeds()); ready = parser.apply(command.ready()); running = parser.apply(command.running());
-isCurrent = command.isCurrent(); boolean complete = command.isComplete();
-noteIfAccountedFor();
+    /** Replaces the list. Changes nothing if a seed is malformed. */
+    void set(MemberCommand.ProvideSeeds command, Function<List<String>, List<SeedName>> parser, boolean hasJoined) {
+        List<SeedName> names = parser.apply(command.seeds());
+        ready = parser.apply(command.ready());
+        running = parser.apply(command.running());
+        isCurrent = command.isCurrent();
+        boolean complete = command.isComplete();
+        noteIfAccountedFor();
         if (!isInUse || complete && !isComplete && !hasJoined)
             awaitUntilNanos = context.nowNanos + Math.clamp(command.coldStartTimeoutNanos(), 0, Long.MAX_VALUE / 4);
         isInUse = true;
@@ -64,30 +71,47 @@ noteIfAccountedFor();
         listed.clear();
         seeds.values().forEach(listed::addAll);
         ownAddresses.retainAll(listed);
-        responded.retainAll(listed); checkReadySeeds();
-Set<Address> runningAt = new HashSet<>();
-for (SeedName name : running) runningAt.addAll(addresses(name));
-if (runningAt.stream().anyMatch(this::isOwn)) listingListener.accept(runningAt); }
+        responded.retainAll(listed);
+        checkReadySeeds();
+        Set<Address> runningAt = new HashSet<>();
+        for (SeedName name : running) runningAt.addAll(addresses(name));
+        if (runningAt.stream().anyMatch(this::isOwn)) listingListener.accept(runningAt);
+    }
 
-private List<Address> addresses(SeedName name) { return seeds.getOrDefault(name, List.of()); }
+    private List<Address> addresses(SeedName name) {
+        return seeds.getOrDefault(name, List.of());
+    }
 
-private boolean isOwn(Address address) { return context.self.member.hasAddress(address) || ownAddresses.contains(address); }
+    private boolean isOwn(Address address) {
+        return context.self.member.hasAddress(address) || ownAddresses.contains(address);
+    }
 
-// Once a node has assumed a cold start, it does not take that back.
-private void checkReadySeeds() { hasUnjoinedReadySeed = isStarting(context.nowNanos) && ready.stream().anyMatch(name -> isUnjoined(addresses(name))); }
+    // Once a node has assumed a cold start, it does not take that back.
+    private void checkReadySeeds() {
+        hasUnjoinedReadySeed =
+                isStarting(context.nowNanos) && ready.stream().anyMatch(name -> isUnjoined(addresses(name)));
+    }
 
-private boolean isStarting(long nowNanos) { return (nowNanos < awaitUntilNanos || hasUnjoinedReadySeed) && isSilent(); }
+    private boolean isStarting(long nowNanos) {
+        return (nowNanos < awaitUntilNanos || hasUnjoinedReadySeed) && isSilent();
+    }
 
-/** Returns whether this node waits, however long it takes, for a seed that serves traffic. */
-boolean awaitsReadySeed() { return hasUnjoinedReadySeed; }
+    /** Returns whether this node waits, however long it takes, for a seed that serves traffic. */
+    boolean awaitsReadySeed() {
+        return hasUnjoinedReadySeed;
+    }
 
-/** Waits at least until this time, if it still waits for the seed at this address. Returns whether it does. */
-boolean keepAwaiting(Address address, long untilNanos) {
-if (!listed.contains(address) || isJoined(address) || !isStarting(context.nowNanos)) return false;
-awaitUntilNanos = Math.max(awaitUntilNanos, untilNanos); return true; }
+    /** Waits at least until this time, if it still waits for the seed at this address. Returns whether it does. */
+    boolean keepAwaiting(Address address, long untilNanos) {
+        if (!listed.contains(address) || isJoined(address) || !isStarting(context.nowNanos)) return false;
+        awaitUntilNanos = Math.max(awaitUntilNanos, untilNanos);
+        return true;
+    }
 
-/** Returns false if the providers are known not to list this address. */
-boolean mayList(Address address) { return isInUse && (!isCurrent || listed.contains(address)); }
+    /** Returns false if the providers are known not to list this address. */
+    boolean mayList(Address address) {
+        return isInUse && (!isCurrent || listed.contains(address));
+    }
 
     // Whoever is listed later is a newcomer, for which a running node must not wait.
     private void noteIfAccountedFor() {
@@ -129,7 +153,8 @@ boolean mayList(Address address) { return isInUse && (!isCurrent || listed.conta
     }
 
     void onRetryDue() {
-        noteIfAccountedFor(); checkReadySeeds();
+        noteIfAccountedFor();
+        checkReadySeeds();
         List<SeedName> unjoined = new ArrayList<>();
         List<SeedName> joinedNames = new ArrayList<>(); // they may have further addresses by now
         seeds.forEach((name, addresses) -> {
@@ -142,7 +167,7 @@ boolean mayList(Address address) { return isInUse && (!isCurrent || listed.conta
             if (name.needsResolving()) context.effects.add(new Membership.Effect.Resolve(name.host(), name.port()));
             else contact(name.literal());
         }
-        
+
         context.timers.set(
                 new Timer.ProvidedSeedsDue(),
                 context.nowNanos + SeedList.retryDelayNanos(context, attempts++, isStarting(context.nowNanos)));
@@ -180,8 +205,7 @@ boolean mayList(Address address) { return isInUse && (!isCurrent || listed.conta
     }
 
     private boolean isJoined(Address address) {
-        if (isOwn(address) || responded.contains(address))
-            return true;
+        if (isOwn(address) || responded.contains(address)) return true;
         Member member = context.table.addresses.memberAt(address);
         return member != null && member.isLive();
     }

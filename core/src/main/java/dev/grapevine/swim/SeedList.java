@@ -1,6 +1,5 @@
 package dev.grapevine.swim;
 
-import java.util.function.Consumer;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
@@ -8,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Joins the cluster through the configured seeds, retrying indefinitely with backoff.
@@ -46,8 +46,9 @@ final class SeedList {
     private static final int MAX_BACKOFF_SHIFT = 6;
     private static final int MAX_BACKOFF_SHIFT_ALONE = 3;
     private static final int MAX_BACKOFF_SHIFT_STARTING = 1;
-    private static final int MISMATCH_RETRIES = 20; // retry intervals for which a seed that rejected this node counts as running
-static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
+    private static final int MISMATCH_RETRIES =
+            20; // retry intervals for which a seed that rejected this node counts as running
+    static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
     static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
 
     private final MembershipContext context;
@@ -56,7 +57,9 @@ static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the r
     private final ProvidedSeeds provided;
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
 
-    private String mismatch = ""; private long mismatchUntilNanos = Long.MIN_VALUE; private boolean hasJoined;
+    private String mismatch = "";
+    private long mismatchUntilNanos = Long.MIN_VALUE;
+    private boolean hasJoined;
     private boolean expectsSeeds; // announced, but not added yet
     private long coldStartTimeoutNanos = MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS;
     private long awaitUntilNanos = Long.MIN_VALUE; // from then on, silent seeds count as down
@@ -161,26 +164,43 @@ static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the r
 
     /** Replaces the seeds from providers. Changes nothing if one is malformed. */
     void provide(MemberCommand.ProvideSeeds command) {
-        provided.set(command, names -> names.stream().map(name -> SeedName.parse(name, defaultPort)).toList(), hasJoined()); }
+        provided.set(
+                command,
+                names -> names.stream()
+                        .map(name -> SeedName.parse(name, defaultPort))
+                        .toList(),
+                hasJoined());
+    }
 
-/** Passes on the addresses of each complete listing that includes this node. */
-void onListing(Consumer<Set<Address>> listener) { provided.onListing(listener); }
+    /** Passes on the addresses of each complete listing that includes this node. */
+    void onListing(Consumer<Set<Address>> listener) {
+        provided.onListing(listener);
+    }
 
-boolean mayBeListed(Address address) { return provided.mayList(address); }
+    boolean mayBeListed(Address address) {
+        return provided.mayList(address);
+    }
 
-/** Handles a process with another key, certificate or cluster name. If it is a seed, this is no cold start. */
-void onMismatch(Address peer) {
-long untilNanos = context.nowNanos + MISMATCH_RETRIES * context.settings.seedRetryNanos();
-boolean isConfigured = context.nowNanos < awaitUntilNanos && !isLive(peer) && seeds.stream().anyMatch(seed -> seed.configured && seed.addresses.contains(peer));
-if (isConfigured) awaitUntilNanos = Math.max(awaitUntilNanos, untilNanos);
-if (!provided.keepAwaiting(peer, untilNanos) && !isConfigured) return;
-mismatchUntilNanos = untilNanos;
-mismatch = "the seed " + peer + " runs with another key, certificate, cluster name or version: correct that, or stop it"; }
+    /** Handles a process with another key, certificate or cluster name. If it is a seed, this is no cold start. */
+    void onMismatch(Address peer) {
+        long untilNanos = context.nowNanos + MISMATCH_RETRIES * context.settings.seedRetryNanos();
+        boolean isConfigured = context.nowNanos < awaitUntilNanos
+                && !isLive(peer)
+                && seeds.stream().anyMatch(seed -> seed.configured && seed.addresses.contains(peer));
+        if (isConfigured) awaitUntilNanos = Math.max(awaitUntilNanos, untilNanos);
+        if (!provided.keepAwaiting(peer, untilNanos) && !isConfigured) return;
+        mismatchUntilNanos = untilNanos;
+        mismatch = "the seed " + peer
+                + " runs with another key, certificate, cluster name or version: correct that, or stop it";
+    }
 
-/** Returns why this node will not assume a cold start however long it waits; empty if it will. */
-String coldStartBlocker(long nowNanos) {
-if (nowNanos < mismatchUntilNanos) return mismatch;
-return provided.awaitsReadySeed() ? "the seed provider lists ready peers that do not answer: check the network and the port, and that it lists only members" : ""; }
+    /** Returns why this node will not assume a cold start however long it waits; empty if it will. */
+    String coldStartBlocker(long nowNanos) {
+        if (nowNanos < mismatchUntilNanos) return mismatch;
+        return provided.awaitsReadySeed()
+                ? "the seed provider lists ready peers that do not answer: check the network and the port, and that it lists only members"
+                : "";
+    }
 
     void onProvidedSeedsDue() {
         provided.onRetryDue();

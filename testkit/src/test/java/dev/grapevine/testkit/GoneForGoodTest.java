@@ -1,89 +1,135 @@
 package dev.grapevine.testkit;
 
-import dev.grapevine.membership.Evidence;
-import java.util.ArrayList;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.concurrent.atomic.AtomicInteger;
-import dev.grapevine.RingOptions;
-import dev.grapevine.NodeHealth;
-import org.junit.jupiter.api.AfterEach;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import dev.grapevine.transport.TransportMode;
-import dev.grapevine.SeedProvider;
-import dev.grapevine.Grapevine;
-import dev.grapevine.SeedProvider.Listing;
-import java.util.function.Supplier;
-import java.time.Duration;
-import dev.grapevine.Ring;
-import io.javalin.http.Context;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
+import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
+import dev.grapevine.SeedProvider;
+import dev.grapevine.SeedProvider.Listing;
+import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
+import dev.grapevine.transport.TransportMode;
+import io.javalin.http.Context;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 /** When a failed member stops counting, and when a newcomer must not start a cluster of its own. */
 class GoneForGoodTest {
     private final SimulatedCluster cluster = SimulatedCluster.of(3, 1);
 
-    @AfterEach void close() { cluster.close(); }
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
 
-    private static List<String> addresses(List<Grapevine> nodes) { return nodes.stream().map(node -> node.address().toString()).toList(); }
+    private static List<String> addresses(List<Grapevine> nodes) {
+        return nodes.stream().map(node -> node.address().toString()).toList();
+    }
 
     private static SeedProvider provider(Supplier<SeedProvider.Listing> listing) {
         return new SeedProvider() {
-            @Override public List<String> seeds(Context node) { return list(node).seeds(); }
+            @Override
+            public List<String> seeds(Context node) {
+                return list(node).seeds();
+            }
 
-            @Override public Listing list(Context node) { return listing.get(); }
+            @Override
+            public Listing list(Context node) {
+                return listing.get();
+            }
         };
     }
 
-    private void run(int seconds) { cluster.runFor(Duration.ofSeconds(seconds)); }
+    private void run(int seconds) {
+        cluster.runFor(Duration.ofSeconds(seconds));
+    }
 
-    private Evidence latest(String member) { return cluster.up().getFirst().why(member).getLast(); }
+    private Evidence latest(String member) {
+        return cluster.up().getFirst().why(member).getLast();
+    }
 
-    @Test void podsThatLiveForSecondsDoNotAddToTheQuorum() {
+    @Test
+    void podsThatLiveForSecondsDoNotAddToTheQuorum() {
         cluster.seedProvider(node -> addresses(cluster.up()));
         run(30);
-        for (int pod = 3; pod < 20; pod++) { cluster.add(); run(2); cluster.crash(pod); run(5); }
+        for (int pod = 3; pod < 20; pod++) {
+            cluster.add();
+            run(2);
+            cluster.crash(pod);
+            run(5);
+        }
         run(10);
         assertThat(cluster.node(0).members()).noneMatch(member -> member.status() == Status.FAILED);
         assertThat(latest("node-19").reason()).isEqualTo("it had failed, and the seed provider no longer lists it");
-        cluster.node(0).state().counter("starts").add(1).join().replicatedToQuorum().join();
+        cluster.node(0)
+                .state()
+                .counter("starts")
+                .add(1)
+                .join()
+                .replicatedToQuorum()
+                .join();
     }
 
-    @Test void aMemberIsGoneOnceAnotherAnswersAtItsAddress() {
+    @Test
+    void aMemberIsGoneOnceAnotherAnswersAtItsAddress() {
         AtomicInteger starts = new AtomicInteger();
         cluster.settings(index -> Grapevine.builder("pod-" + starts.getAndIncrement()));
-        run(10); cluster.restart(2); run(15);
+        run(10);
+        cluster.restart(2);
+        run(15);
         assertThat(latest("pod-2").reason()).isEqualTo("it had failed, and pod-3 has taken its address");
     }
 
-    @Test void aListingSaysNothingAboutMembersThatItNeverCovered() {
-        cluster.seedProvider(node -> addresses(cluster.up().stream().filter(up -> !up.name().equals("node-2")).toList()));
-        run(30); cluster.crash(1); cluster.partition(2); run(60);
+    @Test
+    void aListingSaysNothingAboutMembersThatItNeverCovered() {
+        cluster.seedProvider(node -> addresses(
+                cluster.up().stream().filter(up -> !up.name().equals("node-2")).toList()));
+        run(30);
+        cluster.crash(1);
+        cluster.partition(2);
+        run(60);
         assertThat(latest("node-1").status()).isEqualTo(Status.LEFT);
         assertThat(latest("node-2").status()).isEqualTo(Status.FAILED);
     }
 
-    @Test void anIncompleteListingRemovesNobody() {
+    @Test
+    void anIncompleteListingRemovesNobody() {
         cluster.seedProvider(provider(() -> new SeedProvider.Listing(addresses(cluster.up()), List.of(), false)));
-        run(30); cluster.crash(2); run(60);
+        run(30);
+        cluster.crash(2);
+        run(60);
         assertThat(latest("node-2").status()).isEqualTo(Status.FAILED);
     }
 
-    @Test void aForceDeletedPodStaysWhileItAnswersAndReturnsAfterAPartition() {
+    @Test
+    void aForceDeletedPodStaysWhileItAnswersAndReturnsAfterAPartition() {
         List<String> pods = new ArrayList<>(addresses(cluster.up()));
         cluster.seedProvider(node -> pods);
-        run(30); pods.removeLast(); run(30);
+        run(30);
+        pods.removeLast();
+        run(30);
         assertThat(latest("node-2").status()).isEqualTo(Status.ALIVE);
-        Fault cut = cluster.partition(2); run(30);
+        Fault cut = cluster.partition(2);
+        run(30);
         assertThat(latest("node-2").status()).isEqualTo(Status.LEFT);
-        cut.heal(); cluster.awaitJoined();
+        cut.heal();
+        cluster.awaitJoined();
     }
 
     @ParameterizedTest
     @CsvSource({"key,AUTO,true", "key,TCP,false", "plaintext,AUTO,false", "plaintext,TCP,true", "name,AUTO,true"})
-    void podsThatTheClusterRejectsAreNotReadyUntilItHasStopped(String mistake, TransportMode transport, boolean hasProvider) {
+    void podsThatTheClusterRejectsAreNotReadyUntilItHasStopped(
+            String mistake, TransportMode transport, boolean hasProvider) {
         cluster.settings(index -> {
             Grapevine.Builder builder = Grapevine.builder("node-" + index).transport(transport);
             byte[] key = new byte[32];
@@ -93,20 +139,35 @@ class GoneForGoodTest {
         });
         if (hasProvider) cluster.seedProvider(node -> addresses(cluster.up()));
         run(10);
-        assertNoColdStartUntilTheOldPodsStop(List.of(cluster.add(), cluster.add()), "another key, certificate, cluster name");
+        assertNoColdStartUntilTheOldPodsStop(
+                List.of(cluster.add(), cluster.add()), "another key, certificate, cluster name");
     }
 
-    @Test void podsThatCannotReachReadyPeersAreNotReady() {
-        cluster.seedProvider(provider(() -> new SeedProvider.Listing(addresses(cluster.up()), addresses(cluster.nodes().stream().limit(3).filter(node -> !node.isClosed()).toList()), true)));
-        run(10); cluster.partition(0, 1, 2);
-        assertNoColdStartUntilTheOldPodsStop(List.of(cluster.add(), cluster.add()), "lists ready peers that do not answer");
+    @Test
+    void podsThatCannotReachReadyPeersAreNotReady() {
+        cluster.seedProvider(provider(() -> new SeedProvider.Listing(
+                addresses(cluster.up()),
+                addresses(cluster.nodes().stream()
+                        .limit(3)
+                        .filter(node -> !node.isClosed())
+                        .toList()),
+                true)));
+        run(10);
+        cluster.partition(0, 1, 2);
+        assertNoColdStartUntilTheOldPodsStop(
+                List.of(cluster.add(), cluster.add()), "lists ready peers that do not answer");
     }
 
     private void assertNoColdStartUntilTheOldPodsStop(List<Grapevine> newcomers, String reason) {
         for (Grapevine node : newcomers) {
             Ring ring = node.ring("jobs", RingOptions.exclusive(1));
-            assertThatThrownBy(() -> node.initialSync(Duration.ofMinutes(2)).join()).hasMessageContaining(reason);
-            assertThat(node.health().reason(NodeHealth.Kind.NOT_JOINED).orElseThrow().message()).contains(reason);
+            assertThatThrownBy(() -> node.initialSync(Duration.ofMinutes(2)).join())
+                    .hasMessageContaining(reason);
+            assertThat(node.health()
+                            .reason(NodeHealth.Kind.NOT_JOINED)
+                            .orElseThrow()
+                            .message())
+                    .contains(reason);
             assertThat(ring.owner("leader")).isEmpty();
         }
         for (int old = 0; old < 3; old++) cluster.crash(old);

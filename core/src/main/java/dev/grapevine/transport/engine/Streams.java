@@ -97,7 +97,8 @@ final class Streams {
     private boolean refuse(Stream stream, Refusal reason, boolean byPeer) {
         if (!byPeer) write(stream, reason.frame());
         context.effects.add(
-                new Effect.Publish(new PeerRefused(stream.remote, !stream.isAccepted(), stream.peer, reason, byPeer))); if (!stream.isAccepted()) context.host.onMismatch(stream.remote);
+                new Effect.Publish(new PeerRefused(stream.remote, !stream.isAccepted(), stream.peer, reason, byPeer)));
+        if (!stream.isAccepted()) context.host.onMismatch(stream.remote);
         stream.isRefused = true;
         finish(stream.id);
         return false;
@@ -313,9 +314,9 @@ final class Streams {
         untrimmed.remove(stream);
         context.addIncompleteBytes(-stream.frames.bufferedBytes());
         if (stream.isClosed) return;
-// The driver closes a stream by itself only if TLS has failed.
-if (reason == CloseReason.LOCAL && !stream.isAccepted()) context.host.onMismatch(stream.remote);
-end(stream, reason);
+        // The driver closes a stream by itself only if TLS has failed.
+        if (reason == CloseReason.LOCAL && !stream.isAccepted()) context.host.onMismatch(stream.remote);
+        end(stream, reason);
     }
 
     private void end(Stream stream, CloseReason reason) {

@@ -192,6 +192,7 @@ final class TransportContext {
     }
 
     void onBadPacket(Reason reason, Address from) {
-        badPackets.add(reason, from, nowNanos, effects); if (BadPackets.isConfigMismatch(reason) || reason == Reason.UNKNOWN_VERSION) host.onMismatch(from);
+        badPackets.add(reason, from, nowNanos, effects);
+        if (BadPackets.isConfigMismatch(reason) || reason == Reason.UNKNOWN_VERSION) host.onMismatch(from);
     }
 }

@@ -65,6 +65,6 @@ public interface TransportHost {
         return false;
     }
 
-/** Notes that the process at this address has another key, certificate, cluster name or version. Must send nothing. */
-default void onMismatch(Address peer) {}
+    /** Notes that the process at this address has another key, certificate, cluster name or version. Must send nothing. */
+    default void onMismatch(Address peer) {}
 }
