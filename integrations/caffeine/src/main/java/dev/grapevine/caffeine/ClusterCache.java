@@ -1,8 +1,10 @@
 package dev.grapevine.caffeine;
 
 import com.github.benmanes.caffeine.cache.Cache;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
+import dev.grapevine.WriteResult;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>A load that races with an eviction leaves no stale entry. The cache is cleared whenever evictions may have been
- * missed: after a {@linkplain Topic#onLost loss}, when a member fails, and when a partition heals. During a partition it
+ * missed: after a {@linkplain Topic#onLost loss}, when a member that has this cache fails, and when a partition heals. During a partition it
  * serves what it has, so give it an expiry if staleness must be bounded.
  *
  * <p>Keys of the types {@code String}, {@code Long}, {@code Integer} and {@code UUID} are evicted in constant time. Other
@@ -81,6 +83,16 @@ public final class ClusterCache<K, V> implements AutoCloseable {
     public static <K, V> ClusterCache<K, V> of(
             Grapevine node, String name, Cache<K, V> cache, Function<? super K, ?> describeKey) {
         return new ClusterCache<>(node, name, cache, describeKey);
+    }
+
+    /**
+     * Tells the other instances of an application that this node may open any of their caches. Call it at the start if caches
+     * are opened on first use: a node that is cut off by then cannot say that it has one, so its loss would clear nothing.
+     *
+     * @param application the same on all of its instances
+     */
+    public static CompletableFuture<WriteResult> announceApplication(Grapevine node, String application) {
+        return node.state().nodeState(Codec.STRING).put(CachePeers.APPLICATION, application);
     }
 
     /** Returns the cached value, or null. */

@@ -5,9 +5,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeState;
 import dev.grapevine.Subscription;
 import dev.grapevine.Topic;
-import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.Status;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
@@ -19,6 +17,7 @@ import java.util.function.Consumer;
 
 /** Broadcasts the evictions of one cache, and notices when this node may have missed some. Thread-safe. */
 final class EvictionChannel implements AutoCloseable {
+    private static final String HAS_EVICTED = "evicted";
     private static final AtomicInteger INSTANCES = new AtomicInteger();
 
     // Starts each message, so that a second cache with this name on this node is evicted too.
@@ -26,6 +25,7 @@ final class EvictionChannel implements AutoCloseable {
     private final Grapevine node;
     private final Topic<String> topic;
     private final Consumer<String> evict;
+    private final CachePeers peers;
     private final List<Subscription> subscriptions;
     private final Set<String> heardFromStart = ConcurrentHashMap.newKeySet(); // members whose first eviction arrived
     private final AtomicBoolean hasUnsent = new AtomicBoolean();
@@ -40,6 +40,7 @@ final class EvictionChannel implements AutoCloseable {
                 topic.onLost(loss -> evict.accept(KeyIds.ANY)),
                 node.onMember(this::onMember),
                 node.state().nodeState(Codec.STRING).onKeyChange(topic.name(), this::onHasEvicted));
+        this.peers = new CachePeers(node, topic.name(), () -> evict.accept(KeyIds.ANY));
     }
 
     /** Sends an eviction. If the node rejects it, the next one that it accepts is followed by one of all keys. */
@@ -58,7 +59,7 @@ final class EvictionChannel implements AutoCloseable {
     private void announceFirst(Topic.Publication first) {
         first.deliveredToAll()
                 .whenComplete((delivery, failure) ->
-                        node.state().nodeState(Codec.STRING).put(topic.name(), ""));
+                        node.state().nodeState(Codec.STRING).put(topic.name(), HAS_EVICTED));
     }
 
     private void onMessage(Topic.Message<String> message) {
@@ -69,26 +70,18 @@ final class EvictionChannel implements AutoCloseable {
     }
 
     private void onHasEvicted(NodeState.Change<String> change) {
-        if (change.value() == null || change.owner().equals(node.name())) return;
+        if (!HAS_EVICTED.equals(change.value()) || change.owner().equals(node.name())) return;
         if (!heardFromStart.remove(change.owner())) evict.accept(KeyIds.ANY);
     }
 
     private void onMember(MemberChanged change) {
-        Member before = change.before();
-        boolean mayHaveMissed = switch (change.kind()) {
-            case FAILED, RESTARTED -> true; // its last evictions may have reached nobody
-            case RETURNED ->
-                before == null
-                        || before.status() != Status.LEFT
-                        || before.generation() == change.member().generation();
-            case JOINED, UPDATED, SUSPECTED, REFUTED, LEFT, REAPED -> false;
-        };
+
         if (!change.member().isLive()) heardFromStart.remove(change.member().name());
-        if (mayHaveMissed) evict.accept(KeyIds.ANY);
     }
 
     @Override
     public void close() {
         subscriptions.forEach(Subscription::close);
+        peers.close();
     }
 }

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -172,5 +173,64 @@ class ClusterCacheTest {
         restarted.invalidate("other");
         cluster.runFor(Duration.ofMinutes(1));
         assertThat(cached("k").subList(0, 2)).containsOnly("old");
+    }
+
+    enum End {
+        STAYS_FAILED,
+        RESTARTS_IN_PLACE,
+        IS_REMOVED,
+        WAS_REMOVED_BEFORE
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anEvictionOfAMemberThatWasCutOffLeavesNothingStale(End end) {
+        cluster.runFor(SECOND);
+        String name = cluster.node(2).name();
+        Fault partition = cluster.partition(2);
+        cluster.runFor(Duration.ofSeconds(15));
+        if (end == End.WAS_REMOVED_BEFORE) cluster.await(cluster.node(0).forceLeave(name));
+        cluster.runFor(SECOND);
+        load("k");
+        caches.get(2).invalidate("k");
+        cluster.crash(2);
+        partition.heal();
+        if (end == End.RESTARTS_IN_PLACE) cluster.start(2);
+        if (end == End.IS_REMOVED) cluster.node(0).forceLeave(name);
+        cluster.runFor(Duration.ofSeconds(end == End.STAYS_FAILED || end == End.WAS_REMOVED_BEFORE ? 30 : 5));
+        assertThat(cached("k")).containsOnlyNulls();
+    }
+
+    @Test
+    void theFaultsOfAMemberWithoutTheCacheClearNothing() {
+        ClusterCache.announceApplication(cluster.node(0), "orders");
+        ClusterCache.announceApplication(cluster.add(), "reports");
+        String name = cluster.node(3).name();
+        cluster.runFor(SECOND);
+        load("k");
+        List<Runnable> faults = List.of(
+                () -> cluster.pause(3),
+                () -> cluster.resume(3),
+                () -> cluster.restart(3),
+                () -> cluster.crash(3),
+                () -> cluster.node(0).forceLeave(name));
+        for (Runnable fault : faults) {
+            fault.run();
+            cluster.runFor(Duration.ofSeconds(40));
+        }
+        assertThat(cached("k")).containsOnly("old");
+    }
+
+    @Test
+    void anInstanceOfTheApplicationMayOpenTheCacheAfterItWasCutOff() {
+        cluster.add();
+        for (Grapevine node : cluster.nodes()) ClusterCache.announceApplication(node, "orders");
+        cluster.runFor(Duration.ofSeconds(5));
+        load("k");
+        cluster.partition(3);
+        cacheOn(cluster.node(3)).invalidate("k");
+        cluster.crash(3);
+        cluster.runFor(Duration.ofSeconds(15));
+        assertThat(cached("k")).containsOnlyNulls();
     }
 }

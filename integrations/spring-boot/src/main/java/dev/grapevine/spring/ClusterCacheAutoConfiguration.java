@@ -1,13 +1,18 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.caffeine.ClusterCache;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
 /** Makes {@code @CacheEvict} and {@code @CachePut} on Caffeine caches reach all members. */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
@@ -21,5 +26,15 @@ class ClusterCacheAutoConfiguration {
     @Bean
     static ClusterCachePostProcessor grapevineCachePostProcessor(BeanFactory beans) {
         return new ClusterCachePostProcessor(beans);
+    }
+
+    /** Spring creates a cache on its first use. */
+    @Bean
+    SmartInitializingSingleton grapevineCacheAnnouncement(
+            Grapevine node, ObjectProvider<CacheManager> managers, Environment environment) {
+        return () -> {
+            if (managers.stream().findAny().isPresent())
+                ClusterCache.announceApplication(node, environment.getProperty("spring.application.name", ""));
+        };
     }
 }
