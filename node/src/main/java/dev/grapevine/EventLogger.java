@@ -154,6 +154,7 @@ final class EventLogger {
                         Level.WARN,
                         "the member at " + cutOff.member() + " is too slow for its topics; "
                                 + cutOff.publisher().origin() + " no longer waits for it, so it may lose messages");
+            case StateEvent.SetAside setAside -> warn(HealthReasons.setAside(setAside));
             case StateEvent.SiblingsDropped dropped ->
                 write(
                         Level.WARN,

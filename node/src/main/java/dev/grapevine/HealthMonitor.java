@@ -9,6 +9,7 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.StalenessTracker;
+import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.Membership;
 import dev.grapevine.transport.PathChanged;
 import dev.grapevine.transport.PathStatus;
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * event loop. Staleness is computed from the reader's clock, so it grows while the loop is stuck too.
  */
 final class HealthMonitor {
+    private static final long SET_ASIDE_REPORT_NANOS = 600_000_000_000L;
+
     private final NodeMachine machine;
     private final StalenessTracker staleness;
     private final long laggingAfterNanos;
@@ -35,6 +38,7 @@ final class HealthMonitor {
     private volatile String refusal = ""; // the last on a connection that this node opened, since it last gained a peer
     private volatile Supplier<List<Reason>> ringReasons = List::of;
     private volatile long currentAsOfNanos;
+    private volatile StateEvent.@Nullable SetAside setAside;
     private volatile @Nullable Member conflicting;
     private volatile @Nullable Reason disconnected;
     private volatile List<PathStatus> degradedPaths = List.of();
@@ -68,6 +72,7 @@ final class HealthMonitor {
             }
             case PeerRefused refused when refused.isDialed() -> refusal = refused.message();
             case RuntimeEvent.TlsFailed failed when failed.isDialed() -> refusal = failed.message();
+            case StateEvent.SetAside dropped -> setAside = dropped;
             case PathChanged change -> havePathsChanged = true;
             default -> {}
         }
@@ -125,6 +130,9 @@ final class HealthMonitor {
         if (tls != null) reasons.addAll(tls.reasons());
         if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
         reasons.addAll(ringReasons.get());
+        StateEvent.SetAside dropped = setAside;
+        if (dropped != null && nowNanos - dropped.atNanos() < SET_ASIDE_REPORT_NANOS)
+            reasons.add(HealthReasons.setAside(dropped));
         String name = unresolvedName.get();
         if (name != null) reasons.add(HealthReasons.unresolved(name));
         List<PathStatus> paths = degradedPaths;

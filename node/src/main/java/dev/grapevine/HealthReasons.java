@@ -3,6 +3,8 @@ package dev.grapevine;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.membership.Member;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.store.WriteAheadLog;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
 import java.util.ArrayList;
@@ -50,6 +52,16 @@ final class HealthReasons {
                         Locale.ROOT,
                         "replicated state was last known to be current %.1f s ago: check the network, the load of the hosts, and that writes do not exceed stateBytesPerSecond if it is set",
                         stalenessNanos / 1e9));
+    }
+
+    static Reason setAside(StateEvent.SetAside event) {
+        return of(
+                Kind.STATE_SET_ASIDE,
+                "set aside " + event.keys()
+                        + " keys and replaced them with the cluster's state, because this node was away while "
+                        + event.missedWriters()
+                        + " writers came and went: nothing is to be done, unless it had writes that reached no other member; a data directory keeps them in entries/"
+                        + WriteAheadLog.SET_ASIDE);
     }
 
     static Reason unresolved(String name) {

@@ -41,6 +41,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness) {
         RING_UNAVAILABLE,
         /** Calls of the {@link Arbiter} fail, so an exclusive ring stops if a member goes missing. */
         ARBITER_FAILING,
+        /** In the last ten minutes the node has dropped replicated state that was older than the history of its peers. */
+        STATE_SET_ASIDE,
         /** The node's own TLS settings refuse its certificate, for example because it has expired. */
         CERTIFICATE_INVALID,
         /** The node's certificate has less than a fifth of its lifetime left, and less than 30 days. */

@@ -128,6 +128,7 @@ final class NodeStore implements AutoCloseable {
                             .putLong(Math.max(token, fencingToken()))
                             .array());
         } else if (event instanceof StateEvent.Persist(List<StorageRecord> items)) log.append(items);
+        else if (event instanceof StateEvent.SetAside) log.setAside();
         offerSnapshot();
     }
 

@@ -1,10 +1,8 @@
 package dev.grapevine.state;
 
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +20,7 @@ final class Deadlines {
 
     private final TreeSet<Deadline> upcoming = new TreeSet<>();
     // Keys with an expired value that is not purged yet, and since when they wait; oldest first.
-    private final Map<StateKey, Long> expired = new LinkedHashMap<>();
+    private final LinkedHashMap<StateKey, Long> expired = new LinkedHashMap<>();
     private long wallMillis;
     private long nowNanos;
 
@@ -75,15 +73,16 @@ final class Deadlines {
         return List.copyOf(expired.keySet());
     }
 
+    /** Returns whether a key has waited this long to be purged. */
+    boolean hasWaited(long nanos) {
+        return !expired.isEmpty() && nowNanos - expired.firstEntry().getValue() >= nanos;
+    }
+
     /** Returns a key that has waited this long to be purged, and restarts its wait; null if there is none. */
     @Nullable
     StateKey pollWaiting(long waitedNanos) {
-        Iterator<Map.Entry<StateKey, Long>> oldest = expired.entrySet().iterator();
-        if (!oldest.hasNext()) return null;
-        Map.Entry<StateKey, Long> first = oldest.next();
-        if (nowNanos - first.getValue() < waitedNanos) return null;
-        StateKey key = first.getKey();
-        oldest.remove();
+        if (!hasWaited(waitedNanos)) return null;
+        StateKey key = expired.pollFirstEntry().getKey();
         expired.put(key, nowNanos);
         return key;
     }

@@ -1,8 +1,6 @@
 package dev.grapevine.state;
 
-import dev.grapevine.membership.Member;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -12,24 +10,26 @@ import java.util.function.Predicate;
  * <ol>
  * <li>Every node <em>hides</em> a value when its own wall clock passes the deadline ({@link Deadlines}). That changes no
  *     version and no hash, and the node still passes the value on, so a clock that is ahead affects no other node.
- * <li>One node <em>purges</em> it with an ordinary update, which frees it everywhere. That is the writer, whose clock set
- *     the deadline, or if it is gone, the live member with the first name.
+ * <li>One node <em>purges</em> it with an ordinary update, which frees it everywhere. That is the writer, if its monotonic
+ *     clock agrees. What is left after ten seconds is purged by the live member with the first name, if the clocks of other
+ *     members agree ({@link MajorityClock}).
  * </ol>
  */
 final class Expiry {
     private static final int MAX_KEYS_PER_INPUT = 1_000; // so that probes are answered in between
     private static final long MAX_SLEEP_MILLIS = 1_000; // the wall clock may step meanwhile
-    private static final long SAMPLE_NANOS = 500_000_000L;
+    private static final long JITTER_MILLIS = 100; // between the wall clock and the monotonic one
     private static final long TAKEOVER_NANOS = 10_000_000_000L;
 
     private final ReplicaContext context;
     private final StateStore store;
     private final Deadlines deadlines;
-    private final LinkedHashMap<Origin, Long> departedNanos = new LinkedHashMap<>(); // recent writers, oldest first
-    private long sampledNanos = Long.MIN_VALUE / 2;
-    private long standsInSinceNanos;
+    private final MajorityClock majorityClock;
+    // The least that the wall clock has been ahead of the monotonic one while there were deadlines.
+    private long minOffsetMillis = Long.MAX_VALUE;
 
-    Expiry(ReplicaContext context) {
+    Expiry(ReplicaContext context, MajorityClock majorityClock) {
+        this.majorityClock = majorityClock;
         this.context = context;
         this.store = context.store;
         this.deadlines = store.visible.deadlines;
@@ -37,12 +37,15 @@ final class Expiry {
 
     /** Hides and purges what is due. */
     void tick() {
+        long offsetMillis = context.clock.wallMillis() - context.nowNanos / 1_000_000;
+        minOffsetMillis = deadlines.isEmpty() ? Long.MAX_VALUE : Math.min(minOffsetMillis, offsetMillis);
         if (deadlines.isEmpty()) return;
         int remaining = MAX_KEYS_PER_INPUT;
-        for (StateKey key; remaining > 0 && (key = deadlines.firstDue()) != null; remaining--) hide(key);
-        sampleMembers();
-        for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--)
-            purge(key, this::isResponsibleFor);
+        for (StateKey key; remaining > 0 && (key = deadlines.firstDue()) != null; remaining--) {
+            hide(key);
+            purge(key, this::isOwnAndDue);
+        }
+        if (deadlines.hasWaited(TAKEOVER_NANOS)) remaining = purgeOverdue(remaining);
         long sleepNanos = remaining == 0 ? 1 : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
         context.timers.set(ReplicaContext.Timer.EXPIRE_VALUES, context.nowNanos + sleepNanos);
     }
@@ -57,53 +60,33 @@ final class Expiry {
         if (store.visible.isInherited(key)) return;
         Entry merged = store.entryOf(key);
         store.listener.onReplaced(key, merged, merged);
-        purge(key, this::isLocal);
     }
 
-    private boolean isLocal(Origin origin) {
-        return origin.equals(context.sharedOrigin) || origin.equals(context.nodeStateOrigin);
+    /** Returns whether this process wrote a value, and its time to live has passed without any step of the wall clock. */
+    private boolean isOwnAndDue(Sibling sibling) {
+        return context.isLocalOrigin(sibling.origin().hash())
+                && sibling.deadlineMillis() <= context.nowNanos / 1_000_000 + minOffsetMillis + JITTER_MILLIS;
     }
 
-    /**
-     * Notes whether this node stands in for writers that are gone. Both must last: while a partition begins or
-     * heals, a node briefly takes running writers for failed, and must not end their values by its own clock.
-     */
-    private void sampleMembers() {
-        long now = context.nowNanos;
-        if (now - sampledNanos < SAMPLE_NANOS) return;
-        boolean standsIn = (!context.isJoining || context.isColdStart)
+    /** Looks at up to {@code remaining} keys that their writers have not purged, and returns what is left of that number. */
+    private int purgeOverdue(int remaining) {
+        boolean standsIn = !context.isJoining
                 && context.members.isFirstLive(context.nodeStateOrigin.node())
                 && context.members.aliveCount() >= context.members.minLive();
-        if (!standsIn || now - sampledNanos > TAKEOVER_NANOS) standsInSinceNanos = now;
-        sampledNanos = now;
+        long agreedMillis = standsIn ? majorityClock.read() : 0;
+        if (standsIn && agreedMillis == 0) return remaining;
+        for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--)
+            purge(
+                    key,
+                    sibling -> isOwnAndDue(sibling)
+                            || sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis);
+        return remaining;
     }
 
-    /** Notes that a live member has failed or ended. */
-    void onDeparture(Member member) {
-        while (!departedNanos.isEmpty() && !isRecent(departedNanos.firstEntry().getValue()))
-            departedNanos.pollFirstEntry();
-        departedNanos.putLast(new Origin(member.name(), member.generation(), true), context.nowNanos);
-    }
-
-    private boolean isRecent(long nanos) {
-        return context.nowNanos - nanos <= TAKEOVER_NANOS;
-    }
-
-    private boolean wasLiveRecently(Origin writer) {
-        Member member = context.members.writer(writer);
-        Long departed = departedNanos.get(writer);
-        return member != null && member.isLive() || departed != null && isRecent(departed);
-    }
-
-    private boolean isResponsibleFor(Origin origin) {
-        boolean isOrphan = origin.shared() && !wasLiveRecently(origin);
-        return isLocal(origin) || isOrphan && sampledNanos - standsInSinceNanos >= TAKEOVER_NANOS;
-    }
-
-    private void purge(StateKey key, Predicate<Origin> isResponsible) {
+    private void purge(StateKey key, Predicate<Sibling> isDue) {
         Entry entry = store.visible.get(key);
         List<Sibling> purged = new ArrayList<>(entry.siblings());
-        purged.removeIf(sibling -> !sibling.isExpired() || !isResponsible.test(sibling.origin()));
+        purged.removeIf(sibling -> !sibling.isExpired() || !isDue.test(sibling));
         if (purged.isEmpty()) return;
         // A value that won leaves a delete in its place. Older writes lose against that, and it tells members with a
         // slower clock that this was an expiry.

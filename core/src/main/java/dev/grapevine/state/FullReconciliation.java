@@ -13,7 +13,6 @@ import dev.grapevine.state.reconcile.Reconciler.Effect;
 import dev.grapevine.state.reconcile.Reconciler.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -55,9 +54,6 @@ final class FullReconciliation {
         long pulledNanos;
         long deadlineNanos = Long.MAX_VALUE; // set once the differences are known
 
-        @Nullable
-        VersionVector peerCompleted; // the peer's completed versions at the first request
-
         InitiatorSession(Address peer) {
             this.peer = peer;
         }
@@ -70,7 +66,7 @@ final class FullReconciliation {
         int creditBytes; // what the peer is ready to take
         final LinkedHashSet<StateKey> queue = new LinkedHashSet<>();
         final Set<StateKey> changed = new TreeSet<>(); // keys that changed before the first request
-        final Set<Long> referenced = new HashSet<>(); // origins that the peer listed
+        RetiredOrigins retired = RetiredOrigins.NONE; // at the first request
         int sentCount;
         long[] missingIds = {}; // ids that the peer listed and this node lacks
         boolean responsePending;
@@ -185,17 +181,7 @@ final class FullReconciliation {
         session.changed.clear();
         session.pulledNanos = context.nowNanos;
         session.deadlineNanos = fetchDeadlineNanos();
-        // The peer may have archived origins that only differing entries reference. Ask for its progress on them.
-        VersionVector combined = VersionVector.EMPTY;
-        for (StateKey key : session.localOnly)
-            combined = combined.join(store.entryOf(key).context());
-        for (StateKey key : keys) combined = combined.join(store.entryOf(key).context());
-        VersionVector differing = combined;
-        long[] referenced = store.logs.all().stream()
-                .filter(log -> log.origin.shared() && log.isActive() && (allOthers || differing.get(log.origin) > 0))
-                .mapToLong(log -> log.origin.hash())
-                .toArray();
-        outbox.send(session.peer, new Fetch(session.exchange, allOthers, requestedIds, keys, referenced), true);
+        outbox.send(session.peer, new Fetch(session.exchange, allOthers, requestedIds, keys), true);
     }
 
     void onMessage(Address from, Entries entries) {
@@ -240,8 +226,7 @@ final class FullReconciliation {
             endSession(true);
             return;
         }
-        VersionVector peerCompleted = session.peerCompleted == null ? finished.completed() : session.peerCompleted;
-        session.peerCompleted = peerCompleted;
+        VersionVector peerCompleted = finished.completed().join(store.logs.retiredIn(finished.retired()));
         session.localOnly.addAll(keys(finished.missingIds()));
         List<StateKey> arrivedMeanwhile = arrivedMeanwhile(session, peerCompleted);
         if (!arrivedMeanwhile.isEmpty()) request(session, false, new long[0], arrivedMeanwhile);
@@ -272,8 +257,11 @@ final class FullReconciliation {
                 peerCompleted.filter(origin -> context.members.accepts(origin)
                         && !origin.equals(context.nodeStateOrigin)
                         && !origin.equals(context.sharedOrigin)),
-                finished.collected());
+                finished.collected().join(store.logs.retiredIn(finished.retired())));
         store.logs.adoptAges(finished.ages(), context.nowNanos);
+        store.logs.adoptStarts(finished.starts());
+        store.logs.retired = store.logs.retired.merge(finished.retired());
+        store.collectedDeletes.addAll(finished.deletes());
         endSession(hadGap && mayHaveGap());
         rounds.extend(false);
     }
@@ -306,15 +294,11 @@ final class FullReconciliation {
                 .removeIf(other -> other.getKey().peer().equals(from)
                         && other.getKey().exchange() != fetch.exchange()
                         && other.getValue().completed != null);
-        for (long origin : fetch.referenced()) session.referenced.add(origin);
         store.logs.archiveRetired(context.nowNanos);
-        Set<Long> referenced = session.referenced;
-        // A new node gets all archived origins, so that it can recognize stale copies of their writes.
-        if (fetch.allOthers() && fetch.ids().length == 0) {
-            referenced = new HashSet<>();
-            for (OriginLog log : store.logs.allIncludingArchived()) referenced.add(log.origin.hash());
+        if (session.completed == null) {
+            session.completed = store.logs.vector(log -> log.complete);
+            session.retired = store.logs.retired;
         }
-        if (session.completed == null) session.completed = store.logs.vector(referenced, log -> log.complete);
         if (!fetch.allOthers()) session.queue.addAll(session.changed);
         session.changed.clear();
         session.ids = fetch.allOthers()
@@ -364,11 +348,20 @@ final class FullReconciliation {
             return true;
         }
         session.responsePending = false;
-        VersionVector collected = store.logs.vector(session.referenced, log -> log.collected);
+        VersionVector collected = store.logs.vector(log -> log.collected);
         VersionVector ages = store.logs.ages(context.nowNanos);
         outbox.send(
                 key.peer(),
-                new Finished(key.exchange(), session.sentCount, session.missingIds, completed, collected, ages),
+                new Finished(
+                        key.exchange(),
+                        session.sentCount,
+                        session.missingIds,
+                        completed,
+                        collected,
+                        ages,
+                        store.logs.vector(log -> log.startedMillis),
+                        session.retired,
+                        store.collectedDeletes.toArray()),
                 true);
         return true;
     }
@@ -393,6 +386,13 @@ final class FullReconciliation {
     }
 
     // ---- both roles ----
+
+    /** Ends all sessions, because this node is about to forget updates that it had completed. */
+    void abort() {
+        reconciler.cancel();
+        initiatorSession = null;
+        responderSessions.clear();
+    }
 
     void onMessage(Address from, ReconcileMessage message) {
         perform(reconciler.onMessage(from, message, context.nowNanos));

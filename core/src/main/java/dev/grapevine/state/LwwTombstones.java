@@ -6,20 +6,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Expires deletes in LWW maps. Such a delete is first stored as a timestamped value, so that it wins against older
- * concurrent writes. After all members have been live for ten minutes, or when there are too many, a node converts them
- * to ordinary tombstones, which are soon collected. Any node may do this; each waits for a different time, so that
- * usually only one does. The deletes that expired values leave ({@link Expiry}) end in the same way.
+ * Expires deletes in LWW maps. Such a delete is first stored as a timestamped value, so that it wins against older concurrent
+ * writes. After ten minutes, unless a member is failed, or when there are too many, a node converts them to ordinary
+ * tombstones, which are soon collected; {@link CollectedDeletes} then takes over. Any node may do this; each waits for a
+ * different time, so that usually only one does. The deletes that expired values leave ({@link Expiry}) end in the same way.
  */
 final class LwwTombstones {
     static final long GRACE_NANOS = 600_000_000_000L;
+    private static final long CATCH_UP_NANOS = 60_000_000_000L; // for the writes of a member that has returned
     static final int MAX_TOMBSTONES = 100_000;
     private static final int SPARE_TOMBSTONES = 25_000; // the other members wait this much longer than the first
     private static final long BATCH_PAUSE_NANOS = 10_000_000;
     private static final int BATCH_SIZE = 1_000;
 
     private final ReplicaContext context;
-    private final Map<StateKey, Long> deletedAtNanos = new LinkedHashMap<>(); // when each delete arrived, oldest first
+    private final LinkedHashMap<StateKey, Long> deletedAtNanos =
+            new LinkedHashMap<>(); // when each delete arrived, oldest first
     private final long graceNanos;
     private long allLiveSinceNanos;
     private boolean allLive = true;
@@ -28,22 +30,26 @@ final class LwwTombstones {
     LwwTombstones(ReplicaContext context) {
         this.context = context;
         graceNanos = GRACE_NANOS + Math.floorMod(context.nodeStateOrigin.hash(), GRACE_NANOS);
-        context.store.forEach(this::onReplaced);
+        context.store.forEach((key, entry) -> onReplaced(key, Entry.ABSENT, entry));
     }
 
-    void onReplaced(StateKey key, Entry after) {
-        if (!deletedAtNanos.isEmpty()) deletedAtNanos.remove(key);
+    void onReplaced(StateKey key, Entry before, Entry after) {
+        boolean wasDelete = !deletedAtNanos.isEmpty() && deletedAtNanos.remove(key) != null;
+        if (wasDelete && after.isTombstone() && Namespaces.isLww(key))
+            context.store.collectedDeletes.add(key, before.latest().timestamp());
         if (after.isTombstone() || !after.latest().value().isDelete()) return;
         if (!key.isShared() && !key.owner().equals(context.nodeStateOrigin.node())) return;
-        deletedAtNanos.put(key, context.nowNanos);
-        if (deletedAtNanos.size() > limit || !context.timers.isSet(ReplicaContext.Timer.EXPIRE_LWW_TOMBSTONES))
+        // An old delete does not wait again on a new member, or short-lived members would pass it on for ever.
+        long deletedMillis =
+                Math.max(after.latest().timestamp() >>> 16, after.latest().deadlineMillis());
+        boolean isOld = context.clock.wallMillis() - deletedMillis > graceNanos / 1_000_000;
+        if (isOld) deletedAtNanos.putFirst(key, context.nowNanos - graceNanos + CATCH_UP_NANOS);
+        else deletedAtNanos.put(key, context.nowNanos);
+        if (isOld || deletedAtNanos.size() > limit || !context.timers.isSet(ReplicaContext.Timer.EXPIRE_LWW_TOMBSTONES))
             setTimer();
     }
 
-    /**
-     * Restarts the grace period after an outage, because an unreachable member may bring back a write from before the
-     * delete.
-     */
+    /** A failed member may bring back a write from before a delete. One that is gone for good is not waited for. */
     void onMembersChanged() {
         if (!allLive) allLiveSinceNanos = context.nowNanos;
         allLive = context.members.allLive();
@@ -51,18 +57,20 @@ final class LwwTombstones {
         if (deletedAtNanos.size() > limit) setTimer();
     }
 
-    /**
-     * Returns whether all members have been live for the grace period since {@code sinceNanos}, so that none can still
-     * hold unreplicated updates.
-     */
+    /** Returns whether the grace period since {@code sinceNanos} is over, and no member can still hold unreplicated updates. */
     boolean isGraceOver(long sinceNanos) {
-        return allLive && Math.max(sinceNanos, allLiveSinceNanos) + graceNanos <= context.nowNanos;
+        return allLive && (!context.isJoining || context.isColdStart) && graceEndNanos(sinceNanos) <= context.nowNanos;
+    }
+
+    private long graceEndNanos(long sinceNanos) {
+        return Math.max(sinceNanos + graceNanos, allLiveSinceNanos + CATCH_UP_NANOS);
     }
 
     private void setTimer() {
-        long oldest = Math.max(deletedAtNanos.values().iterator().next(), allLiveSinceNanos);
+
         long nextRoundNanos = context.nowNanos + context.settings.intervalNanos();
-        long dueNanos = Math.max(nextRoundNanos, oldest + graceNanos);
+        long dueNanos = Math.max(
+                nextRoundNanos, graceEndNanos(deletedAtNanos.firstEntry().getValue()));
         int excess = deletedAtNanos.size() - limit;
         if (excess > 0) dueNanos = excess > BATCH_SIZE ? context.nowNanos + BATCH_PAUSE_NANOS : nextRoundNanos;
         // Never later than it is already, or a steady stream of deletes would postpone it for ever.

@@ -30,6 +30,7 @@ final class OriginLog {
     long requiredVersion;
     long complete; // every update up to this version is known or was overwritten
     long collected; // highest version whose tombstone was collected here
+    long startedMillis; // the generation of its process; 0 if unknown
     long changedNanos; // when maxVersion last advanced
     boolean ended; // the process has ended and will write no more
 

@@ -1,13 +1,13 @@
 package dev.grapevine.state;
 
+import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
  * The logs of all origins, and one hash over them.
  *
  * <p>A shared origin is <em>retired</em> once its process has ended and all its values were overwritten. Its log is
- * then archived: only its progress is kept, to recognize stale copies that a member brings back after a long outage.
+ * then archived: only its progress is kept ({@link RetiredOrigins}), to recognize stale copies that a member brings back after a long outage.
  */
 final class OriginLogRegistry {
     private static final long ARCHIVE_DELAY_NANOS =
             60_000_000_000L; // by then, all members have pruned the origin from their vectors
-    private static final int MAX_ARCHIVED = 500;
+
     static final int MAX_BUCKETS = 256;
 
-    private record ArchivedLog(long complete, long collected) {}
+    RetiredOrigins retired = RetiredOrigins.NONE;
 
     private final long hashSecret;
     // The key is an Origin or its hash.
@@ -43,7 +43,8 @@ final class OriginLogRegistry {
         }
     };
     private final Map<Origin, Long> retiredSinceNanos = new HashMap<>(); // never iterated
-    private final LinkedHashMap<Long, ArchivedLog> archive = new LinkedHashMap<>(); // by hash, oldest first
+    private final Set<Origin> newlyRetired = new LinkedHashSet<>();
+    private ToLongFunction<Origin> generationOf = origin -> 0;
     private Predicate<Origin> hasEnded = origin -> false;
     private Consumer<OriginLog> onChanged = log -> {};
     private Consumer<Origin> onDropped = origin -> {};
@@ -68,7 +69,7 @@ final class OriginLogRegistry {
         return logs.get(tableHash(originHash), originHash);
     }
 
-    /** Registers listeners for changed logs and for origins that are dropped entirely. */
+    /** Registers listeners for changed logs and for those that are dropped. */
     void setListeners(Consumer<OriginLog> onChanged, Consumer<Origin> onDropped) {
         this.onChanged = onChanged;
         this.onDropped = onDropped;
@@ -82,23 +83,27 @@ final class OriginLogRegistry {
         if (log == null) log = new OriginLog(origin);
         logs.add(tableHash(origin.hash()), log);
         log.ended = hasEnded.test(origin);
+        log.startedMillis = generationOf.applyAsLong(origin);
         onLogChanged(log);
         return log;
     }
 
-    /** Sets how to tell whether an origin's process has ended. */
-    void setEndedTest(Predicate<Origin> hasEnded) {
-        this.hasEnded = hasEnded;
+    /** Sets the members, which tell when an origin's process has started and whether it has ended. */
+    void setMembers(ReplicaMembers members) {
+        hasEnded = origin -> origin.shared() && members.hasEnded(origin);
+        generationOf =
+                origin -> origin.shared() && members.writer(origin) instanceof Member member ? member.generation() : 0;
     }
 
     /** Checks again whether an origin's process has ended. Returns its log if that is news, otherwise null. */
     @Nullable
     OriginLog updateEnded(Origin origin) {
         OriginLog log = current(origin);
-        if (log == null && archive.containsKey(origin.hash()) && !hasEnded.test(origin))
+        if (log == null && !hasEnded.test(origin) && retired.lastVersion(origin.hash()) > 0)
             of(origin); // the member returned after a long outage
         if (log == null || log.ended == hasEnded.test(origin)) return null;
         log.ended = !log.ended;
+        if (!log.ended) log.startedMillis = generationOf.applyAsLong(origin);
         onLogChanged(log);
         return log.ended ? log : null;
     }
@@ -119,19 +124,47 @@ final class OriginLogRegistry {
 
     /** Rebuilds a log from the archive; null if it is not there. */
     private @Nullable OriginLog fromArchive(long originHash) {
-        ArchivedLog archived = archive.get(originHash);
-        if (archived == null) return null;
+        long version = retired.lastVersion(originHash);
+        if (version == 0) return null;
         OriginLog log = new OriginLog(Origin.writer(originHash));
-        log.markComplete(archived.complete());
-        log.collected = archived.collected();
+        log.markComplete(version);
+        log.collected = version;
         log.ended = true;
         return log;
     }
 
     /** Returns whether an origin is archived and complete up to {@code version}. */
     boolean isArchived(long originHash, long version) {
-        ArchivedLog archived = current(originHash) != null ? null : archive.get(originHash);
-        return archived != null && archived.complete() >= version;
+        return current(originHash) == null && retired.lastVersion(originHash) >= Math.max(1, version);
+    }
+
+    RetiredOrigins.Position position() {
+        return retired.position();
+    }
+
+    boolean hasNewRetirements() {
+        return !newlyRetired.isEmpty();
+    }
+
+    /** Adds the logs that have retired to {@link #retired}. Only then can they be archived. */
+    void recordRetirements(long epochMillis) {
+        for (Origin origin : newlyRetired) {
+            OriginLog log = current(origin);
+            if (log != null && log.isRetired())
+                retired = retired.with(origin.hash(), log.complete, Math.max(epochMillis, log.startedMillis));
+        }
+        newlyRetired.clear();
+    }
+
+    /** Returns the last versions that a peer's history has for the origins of this node's logs. */
+    VersionVector retiredIn(RetiredOrigins history) {
+        return vector(log -> log.origin.shared() ? history.lastVersion(log.origin.hash()) : 0);
+    }
+
+    /** Adopts the {@link OriginLog#startedMillis} that another node knows. */
+    void adoptStarts(VersionVector starts) {
+        for (OriginLog log : all())
+            if (log.startedMillis == 0) log.startedMillis = Math.min(starts.get(log.origin), Origin.MAX_GENERATION);
     }
 
     /** Archives the logs that have been retired for a minute. */
@@ -145,13 +178,15 @@ final class OriginLogRegistry {
             if (!log.isRetired()) retiredSinceNanos.remove(log.origin);
             if (!log.isRetired() || retiredSinceNanos.merge(log.origin, nowNanos, Math::min) > nowNanos - delayNanos)
                 continue;
-            remove(log.origin);
-            if (log.maxVersion == 0) onDropped.accept(log.origin);
-            else archive.put(log.origin.hash(), new ArchivedLog(log.complete, log.collected));
-            if (archive.size() <= MAX_ARCHIVED) continue;
-            long oldest = archive.pollFirstEntry().getKey();
-            if (current(oldest) == null) onDropped.accept(Origin.writer(oldest));
+            if (retired.lastVersion(log.origin.hash()) >= log.complete) drop(log.origin);
+            else newlyRetired.add(log.origin);
         }
+    }
+
+    /** Removes a shared origin's log, also from the disk. */
+    void drop(Origin origin) {
+        remove(origin);
+        onDropped.accept(origin);
     }
 
     /**
@@ -186,15 +221,6 @@ final class OriginLogRegistry {
     List<OriginLog> all() {
         List<OriginLog> all = new ArrayList<>(activeCount);
         logs.forEach(all::add);
-        return all;
-    }
-
-    /** Returns all logs, archived ones first; read-only. */
-    List<OriginLog> allIncludingArchived() {
-        List<OriginLog> all = new ArrayList<>();
-        for (long originHash : archive.keySet())
-            if (current(originHash) == null) all.add(Objects.requireNonNull(fromArchive(originHash)));
-        all.addAll(all());
         return all;
     }
 
@@ -244,6 +270,7 @@ final class OriginLogRegistry {
     /** Updates the hashes after a log changed. */
     void onLogChanged(OriginLog log) {
         setDigest(log, log.digest());
+        if (log.isRetired()) newlyRetired.add(log.origin);
         onChanged.accept(log);
     }
 
@@ -268,16 +295,11 @@ final class OriginLogRegistry {
         return log;
     }
 
-    /**
-     * Returns a version vector over all logs whose {@code version} is above 0. Archived logs are omitted, except for
-     * those in {@code referenced}, of which the peer still has values.
-     */
-    VersionVector vector(Set<Long> referenced, ToLongFunction<OriginLog> version) {
+    /** Returns a version vector over all logs whose {@code version} is above 0, except archived ones. */
+    VersionVector vector(ToLongFunction<OriginLog> version) {
         Map<Origin, Long> versions = new TreeMap<>();
-        for (OriginLog log : allIncludingArchived()) {
-            boolean isNeeded = current(log.origin) != null || referenced.contains(log.origin.hash());
-            if (isNeeded && version.applyAsLong(log) > 0) versions.put(log.origin, version.applyAsLong(log));
-        }
+        for (OriginLog log : all()) versions.put(log.origin, version.applyAsLong(log));
+        versions.values().removeIf(number -> number == 0);
         return VersionVector.of(versions);
     }
 }

@@ -13,6 +13,8 @@ import java.util.function.Consumer;
 
 /** Sends the messages of replicated state, and charges them to the bandwidth limits. */
 final class Outbox {
+    static final int POSITION_BYTES = 20; // for up to 2^28 retirements
+
     final ByteBudget budget; // everything is charged to it, but only bulk transfers wait for it
     final ByteBudget gossipBudget;
     private final ReplicaContext context;
@@ -39,20 +41,25 @@ final class Outbox {
     void send(Address to, StateMessage message, boolean isReliable) {
         Encoded encoded = Encoded.of(message);
         chargeGossip(encoded.bytes().length);
-        effects.accept(new Effect.Send<>(to, encoded, isReliable));
+        effects.accept(new Effect.Send<>(to, wrap(encoded), isReliable));
     }
 
     /** Sends a part of a transfer whose pace the receiver sets. It does not count as gossip. */
     void sendBulk(Address to, StateMessage message, boolean isReliable) {
         Encoded encoded = Encoded.of(message);
         charge(encoded.bytes().length);
-        effects.accept(new Effect.Send<>(to, encoded, isReliable));
+        effects.accept(new Effect.Send<>(to, wrap(encoded), isReliable));
     }
 
     /** Sends a small message to all members. */
     void broadcast(Encoded message) {
         chargeGossip(message.bytes().length);
-        effects.accept(new Effect.Broadcast<>(message));
+        effects.accept(new Effect.Broadcast<>(wrap(message)));
+    }
+
+    private StateMessage wrap(Encoded message) {
+        RetiredOrigins.Position position = context.store.logs.position();
+        return position.count() == 0 ? message : new StateMessage.Positioned(position, message);
     }
 
     /** Sends the versions of some origins, so that the peer can request what it lacks. */

@@ -8,9 +8,7 @@ import dev.grapevine.protocol.MemberSnapshot.Change;
 import dev.grapevine.protocol.SortedList;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The member list as replicated state sees it, and which origins belong to running processes. */
@@ -23,7 +21,7 @@ final class ReplicaMembers {
     private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
     private long liveHash;
     private int suspects;
-    private int size; // the members that count for a quorum; 0 until it is needed
+
     private int peakLive; // the most members that were live at once, less those that have left since
     private int lastLive;
     private long lastLiveSinceNanos;
@@ -45,7 +43,7 @@ final class ReplicaMembers {
             if (change.before() != null) remove(change.before());
             if (change.after() != null) add(change.after());
         }
-        if (!changes.isEmpty()) size = 0;
+
         return changes;
     }
 
@@ -96,21 +94,9 @@ final class ReplicaMembers {
         staleUntilNanos = Math.max(staleUntilNanos, nowNanos + Math.min(pauseNanos, SETTLE_NANOS));
     }
 
-    /**
-     * Returns the size of a quorum. Failed members count, so that a minority partition has none, unless another member
-     * has their address: only one of them can be running, as with a member that restarted under the same name.
-     */
+    /** Returns the size of a quorum. Failed members count, so that a minority partition has none, until they are gone for good. */
     int quorum() {
-        if (size == 0) {
-            Set<Address> addresses = new HashSet<>();
-            for (Member member : byName.asList()) {
-                if (!member.isLive()) continue;
-                addresses.add(member.address());
-                size++;
-            }
-            for (Member member : byName.asList()) if (addresses.add(member.address())) size++;
-        }
-        return size / 2 + 1;
+        return byName.asList().size() / 2 + 1;
     }
 
     /**
@@ -118,17 +104,14 @@ final class ReplicaMembers {
      * members stop counting as others take their places, so unlike quorums two such sets need not intersect.
      */
     int minLive() {
-        int majority = Math.max(2, peakLive / 2 + 1);
-        // A quorum is at least a majority of the live members, and takes long to count.
-        return majority <= live.asList().size() / 2 + 1 ? majority : Math.min(quorum(), majority);
+        return Math.min(quorum(), Math.max(2, peakLive / 2 + 1));
     }
 
-    /** Returns the names of the failed members whose address no live member has taken. */
+    /** Returns the names of the failed members. */
     List<String> unreachable() {
-        Set<Address> inUse = new HashSet<>();
-        for (Member member : byName.asList()) if (member.isLive()) inUse.add(member.address());
+
         return byName.asList().stream()
-                .filter(member -> !inUse.contains(member.address()))
+                .filter(member -> !member.isLive())
                 .map(Member::name)
                 .toList();
     }
@@ -196,7 +179,7 @@ final class ReplicaMembers {
     }
 
     /**
-     * Returns whether an origin's process has certainly ended, because its node left or restarted. A failed node may
+     * Returns whether an origin's process has ended, because its node is gone or restarted. A failed node may
      * return.
      */
     boolean hasEnded(Origin origin) {

@@ -13,9 +13,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** The callers that wait for their writes to replicate. They queue by version, so that one cumulative ack completes many. */
 final class ReplicationWaits {
+    private static final String SET_ASIDE =
+            "the write was set aside: this node was away for longer than its peers remember";
     private static final int MAX_WAITS = 10_000;
     private static final int MAX_WATCHES = 8; // in flight for one queue
 
@@ -47,6 +50,7 @@ final class ReplicationWaits {
     private final Map<Goal, WaitQueue> queues = new LinkedHashMap<>();
     private final Timers<Wait> timeouts = new Timers<>();
     private int viewChanges;
+    private @Nullable Origin setAside;
 
     /** @param completer completes a command by its id */
     ReplicationWaits(
@@ -63,6 +67,8 @@ final class ReplicationWaits {
     }
 
     void add(long id, StateCommand.AwaitReplication command) {
+        if (setAside != null && command.runId() == setAside.runId())
+            throw new CommandRejectedException(RejectionReason.CONFLICT, SET_ASIDE);
         Origin origin = context.originFor(command.key());
         long lastVersion = context.store.visibleVersion(origin);
         // The writes of an earlier generation were renumbered.
@@ -91,6 +97,18 @@ final class ReplicationWaits {
 
     void onViewChanged() {
         viewChanges++;
+    }
+
+    /** Fails the waits for the writes of a local origin, which this node has dropped. */
+    void onSetAside(Origin origin) {
+        setAside = origin;
+        queues.forEach((goal, queue) -> {
+            while (goal.origin.equals(origin) && !queue.waits.isEmpty()) {
+                Wait wait = queue.waits.removeFirst();
+                timeouts.cancel(wait);
+                completer.accept(wait.id, new TimedOut(SET_ASIDE, List.of()));
+            }
+        });
     }
 
     /** Moves the waits to this node's new origins, under which it has renumbered its writes. */
@@ -185,7 +203,7 @@ final class ReplicationWaits {
         missing.addAll(context.members.unreachable());
         return new TimedOut(
                 reason + ", and only " + names.size() + " are live; failed members may be in another partition, and"
-                        + " count until they are reaped or removed with forceLeave",
+                        + " count until the seed provider drops them, or they are reaped or removed with forceLeave",
                 missing);
     }
 }

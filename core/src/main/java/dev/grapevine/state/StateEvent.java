@@ -34,4 +34,13 @@ public sealed interface StateEvent extends Event {
 
     /** This node is ignoring peers' updates because its size limit is exceeded. */
     record CapacityExceeded(long bytes, long limit) implements StateEvent {}
+
+    /**
+     * This node's shared entries were older than the history that its peers remember, so it has dropped them and fetches the
+     * state again. Precedes the {@link Persist} event that deletes them.
+     *
+     * @param missedWriters how many processes that wrote have ended without its knowledge
+     * @param atNanos on the machine's clock
+     */
+    record SetAside(int keys, long missedWriters, long atNanos) implements StateEvent {}
 }

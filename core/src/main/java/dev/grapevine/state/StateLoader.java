@@ -1,6 +1,8 @@
 package dev.grapevine.state;
 
+import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +26,8 @@ final class StateLoader {
     private final String self;
     private KeyedEntry previous = new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT);
     private boolean intact = true;
+    private RetiredOrigins retired = RetiredOrigins.NONE;
+    private long[] deletes = {};
 
     StateLoader(String self) {
         this.self = self;
@@ -58,6 +62,10 @@ final class StateLoader {
                         StorageCodec.nodeState(key[0], value));
             case StorageCodec.CONTENT -> legacy.addContent(key, value);
             case StorageCodec.PROGRESS -> progress.put(StorageCodec.origin(key), StorageCodec.progress(value));
+            case StorageCodec.RETIRED_ORIGINS ->
+                retired = RetiredOrigins.NONE.visitFields(Fields.reader(ByteBuffer.wrap(value)));
+            case StorageCodec.COLLECTED_DELETES ->
+                deletes = CollectedDeletes.visitFields(deletes, Fields.reader(ByteBuffer.wrap(value)));
             default -> intact = false;
         }
     }
@@ -94,8 +102,11 @@ final class StateLoader {
 
     /** Fills an empty store. The node state gets new versions from {@code localOrigin}. */
     void fill(StateStore store, Origin localOrigin) {
-        for (Origin origin : origins()) store.logs.of(origin); // creates the logs oldest first
-        snapshot().fill(store);
+        Snapshot shared = snapshot();
+        store.logs.retired = intact ? retired : RetiredOrigins.emptyAt(retired.position());
+        store.collectedDeletes.addAll(deletes);
+        progress.forEach((origin, numbers) -> store.logs.of(origin).startedMillis = numbers[2]);
+        shared.fill(store);
         new Snapshot(
                         store.renumberNodeState(localOrigin, new ArrayList<>(nodeState.entrySet())),
                         VersionVector.EMPTY,

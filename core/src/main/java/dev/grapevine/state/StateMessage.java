@@ -168,10 +168,8 @@ public sealed interface StateMessage extends Encodable {
      * @param allOthers whether the initiator has only these ids and needs all other entries
      * @param ids of entries
      * @param keys further keys whose current entries it needs
-     * @param referenced origins of its differing entries, which the responder may have archived
      */
-    record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced)
-            implements StateMessage {}
+    record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys) implements StateMessage {}
 
     /**
      * The current state of the requested keys; {@link Entry#ABSENT} if the sender has nothing.
@@ -191,6 +189,9 @@ public sealed interface StateMessage extends Encodable {
      * @param completed the versions that the sender had completed at the first request
      * @param collected how far it has collected tombstones
      * @param ages of its retired origins, in milliseconds
+     * @param starts when the processes of its shared origins started, in epoch milliseconds
+     * @param retired its history at the first request
+     * @param deletes see {@link CollectedDeletes#toArray}
      */
     record Finished(
             int exchange,
@@ -198,8 +199,33 @@ public sealed interface StateMessage extends Encodable {
             long[] missingIds,
             VersionVector completed,
             VersionVector collected,
-            VersionVector ages)
-            implements StateMessage {}
+            VersionVector ages,
+            VersionVector starts,
+            RetiredOrigins retired,
+            long[] deletes)
+            implements StateMessage {
+        private Finished visitBody(Fields f) {
+            return new Finished(
+                    f.u8(exchange),
+                    f.varint(sentCount, 0, Integer.MAX_VALUE),
+                    f.ids(missingIds, Integer.MAX_VALUE),
+                    completed.visitFields(f),
+                    collected.visitFields(f),
+                    ages.visitFields(f),
+                    starts.visitFields(f),
+                    retired.visitFields(f),
+                    CollectedDeletes.visitFields(deletes, f));
+        }
+    }
+
+    /** Asks for the receiver's wall clock; see {@link MajorityClock}. */
+    record TimeRequest() implements StateMessage {}
+
+    /** The sender's wall clock. */
+    record TimeReply(long epochMillis) implements StateMessage {}
+
+    /** Wraps every other message of a node whose history has begun; see {@link HistoryGuard}. */
+    record Positioned(RetiredOrigins.Position position, StateMessage message) implements StateMessage {}
 
     /** Maximum number of hashes in a {@link Summary}. */
     int MAX_HASHES = 1 << 12;
@@ -217,17 +243,34 @@ public sealed interface StateMessage extends Encodable {
                 new Delta(List.of(), false),
                 new Watch(0, 0, List.of(), 0, new byte[0], false, false),
                 new Comparison(new ReconcileMessage.Want(0, 0, 0)),
-                new Fetch(0, false, new long[0], List.of(), new long[0]),
+                new Fetch(0, false, new long[0], List.of()),
                 new Entries(0, List.of(), false),
-                new Finished(0, 0, new long[0], VersionVector.EMPTY, VersionVector.EMPTY, VersionVector.EMPTY),
+                new Finished(
+                        0,
+                        0,
+                        new long[0],
+                        VersionVector.EMPTY,
+                        VersionVector.EMPTY,
+                        VersionVector.EMPTY,
+                        VersionVector.EMPTY,
+                        RetiredOrigins.NONE,
+                        new long[0]),
                 new Pull(1, 0, 0, List.of()),
                 new PullEntries(0, 0),
-                new Stable(0, List.of()));
+                new Stable(0, List.of()),
+                new TimeRequest(),
+                new TimeReply(0),
+                new Positioned(RetiredOrigins.Position.START, new TimeRequest()));
+        private static final List<StateMessage> WRAPPED = ALL.subList(0, ALL.size() - 1);
     }
 
     @Override
     default StateMessage visitFields(Fields f) {
-        return switch (f.typeTag(this, Examples.ALL)) {
+        return visitOneOf(Examples.ALL, f);
+    }
+
+    private StateMessage visitOneOf(List<StateMessage> types, Fields f) {
+        return switch (f.typeTag(this, types)) {
             case Summary(int[] hashes, int content, List<OriginVersion> recent) -> {
                 int[] visited = f.ints(hashes, f.varint(hashes.length, 1, MAX_HASHES));
                 f.check(Integer.bitCount(visited.length) == 1);
@@ -263,31 +306,23 @@ public sealed interface StateMessage extends Encodable {
                         f.flag(reply),
                         f.flag(isRetry));
             case Comparison(ReconcileMessage inner) -> new Comparison(inner.visitFields(f));
-            case Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced) ->
+            case Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys) ->
                 new Fetch(
                         f.u8(exchange),
                         f.flag(allOthers),
                         f.ids(ids, Integer.MAX_VALUE),
-                        f.list(keys, Integer.MAX_VALUE, 3, StateKey.PROTOTYPE, StateKey::visitFields),
-                        f.longs(referenced, Integer.MAX_VALUE));
+                        f.list(keys, Integer.MAX_VALUE, 3, StateKey.PROTOTYPE, StateKey::visitFields));
             case Entries(int exchange, List<KeyedEntry> items, boolean awaitsPull) ->
                 new Entries(f.u8(exchange), entries(items, f), f.flag(awaitsPull));
             case PullEntries(int exchange, int maxBytes) ->
                 new PullEntries(f.u8(exchange), f.varint(maxBytes, 0, Integer.MAX_VALUE));
-            case Finished(
-                    int exchange,
-                    int sentCount,
-                    long[] missingIds,
-                    VersionVector completed,
-                    VersionVector collected,
-                    VersionVector ages) ->
-                new Finished(
-                        f.u8(exchange),
-                        f.varint(sentCount, 0, Integer.MAX_VALUE),
-                        f.ids(missingIds, Integer.MAX_VALUE),
-                        completed.visitFields(f),
-                        collected.visitFields(f),
-                        ages.visitFields(f));
+            case Finished finished -> finished.visitBody(f);
+            case TimeRequest request -> request;
+            case TimeReply(long epochMillis) -> new TimeReply(f.u48(epochMillis));
+            case Positioned(RetiredOrigins.Position position, StateMessage message) ->
+                new Positioned(
+                        position.visitFields(f),
+                        f.isReading() ? message.visitOneOf(Examples.WRAPPED, f) : message.visitFields(f));
             case Stable(long view, List<OriginVersion> versions) -> new Stable(f.i64(view), versions(versions, f));
             case Encoded encoded -> throw new IllegalArgumentException("message is already encoded");
         };

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -31,13 +32,37 @@ final class StatePersister {
     private final TreeSet<StateKey> changed = new TreeSet<>();
     private final Set<StateKey> hadDeadline = new HashSet<>(); // changed node state; never iterated
     private final Set<OriginLog> dirtyLogs = new LinkedHashSet<>(); // possibly not persisted yet
-    private final List<StorageRecord> obsolete = new ArrayList<>();
-    private final List<Origin> removedOrigins = new ArrayList<>();
+    private final List<StorageRecord> pending = new ArrayList<>();
+    private RetiredOrigins.Position storedPosition = RetiredOrigins.Position.START;
+    private int storedDeletesHash = Arrays.hashCode(new long[0]);
 
     StatePersister(StateStore store, String self) {
         this.store = store;
         this.self = self;
-        store.logs.setListeners(dirtyLogs::add, removedOrigins::add);
+        store.logs.setListeners(dirtyLogs::add, this::onDropped);
+    }
+
+    private void onDropped(Origin origin) {
+        dirtyLogs.removeIf(log -> log.origin.equals(origin));
+        stored.remove(origin);
+        pending.add(new StorageRecord(StorageCodec.key(origin), null));
+    }
+
+    /** Persists the collected deletes, which change too often to do so each time. */
+    void onHeartbeat() {
+        int hash = Arrays.hashCode(store.collectedDeletes.toArray());
+        if (hash != storedDeletesHash) pending.add(collectedDeletes());
+        storedDeletesHash = hash;
+    }
+
+    private StorageRecord collectedDeletes() {
+        return StorageCodec.singleton(
+                StorageCodec.COLLECTED_DELETES,
+                out -> CollectedDeletes.visitFields(store.collectedDeletes.toArray(), out));
+    }
+
+    private StorageRecord retiredOrigins() {
+        return StorageCodec.singleton(StorageCodec.RETIRED_ORIGINS, store.logs.retired::visitFields);
     }
 
     void onReplaced(StateKey key, Entry before, Entry after) {
@@ -53,7 +78,8 @@ final class StatePersister {
 
     /** Records what was loaded from disk, so that it is not written again. */
     void onRestored(StateLoader loader) {
-        obsolete.addAll(loader.legacy.deletions());
+        if (loader.isIntact()) storedPosition = store.logs.position();
+        pending.addAll(loader.legacy.deletions());
         changed.addAll(loader.legacy.convertedKeys());
         for (Origin origin : loader.origins()) {
             OriginLog log = store.logs.of(origin);
@@ -67,7 +93,8 @@ final class StatePersister {
 
     /** Returns the changes since the last call; null if there are none. */
     StateEvent.@Nullable Persist pollChanges() {
-        List<StorageRecord> records = new ArrayList<>();
+        List<StorageRecord> records = new ArrayList<>(pending);
+        pending.clear();
 
         for (StateKey key : changed) {
             Entry merged = store.entryOf(key);
@@ -89,19 +116,19 @@ final class StatePersister {
             return true;
         });
         changed.clear();
-        for (Origin origin : removedOrigins) records.add(new StorageRecord(StorageCodec.key(origin), null));
-        removedOrigins.forEach(stored::remove);
-        removedOrigins.clear();
-        records.addAll(obsolete);
-        obsolete.clear();
+        // The horizon alone needs no write: the disk then has an earlier one, with all that it needs.
+        RetiredOrigins.Position position = store.logs.position();
+        if (position.count() != storedPosition.count() || position.progress() != storedPosition.progress())
+            records.add(retiredOrigins());
+        storedPosition = position;
         return records.isEmpty() ? null : new StateEvent.Persist(records);
     }
 
     /** Returns a full snapshot of the records. Another thread may consume the stream, which does the encoding. */
     Stream<StorageRecord> snapshot() {
-        List<StorageRecord> others = new ArrayList<>();
+        List<StorageRecord> others = new ArrayList<>(List.of(retiredOrigins(), collectedDeletes()));
 
-        for (OriginLog log : store.logs.allIncludingArchived())
+        for (OriginLog log : store.logs.all())
             if (log.origin.shared() && log.complete > 0)
                 others.add(new StorageRecord(StorageCodec.key(log.origin), StorageCodec.progress(log)));
 

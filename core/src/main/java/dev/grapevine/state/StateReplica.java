@@ -50,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateReplica implements Protocol<StateMessage, StateCommand>, Drainable {
 
+    private static final long HISTORY_SOURCE = 0; // of a sync range; no origin has this hash
+
     private final ReplicaContext context;
     private final StateStore store;
     private final Outbox outbox;
@@ -72,11 +74,14 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final LwwTombstones lwwTombstones;
     private final RestartGrace restartGrace;
     private final Expiry expiry;
+    private final MajorityClock majorityClock;
+    private final HistoryGuard history;
     // A log that is known only from other origins' entries has never advanced, so changedNanos says nothing about it.
     private final Map<OriginLog, Long> stuckSinceNanos = new LinkedHashMap<>();
     private @Nullable StateLoader loader; // until the last batch has arrived
     private @Nullable StatePersister persister;
     private List<Effect<StateMessage>> effects = new ArrayList<>();
+    private int persistIndex; // in effects
     private boolean started;
 
     /**
@@ -98,7 +103,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         context = new ReplicaContext(name, generation, settings, random, store, this::publish);
         outbox = new Outbox(context, effect -> effects.add(effect));
         rounds = new GossipRounds(context);
-        var refuter = new VersionRefuter(context, () -> effects.add(new Effect.NewGeneration<>()));
+        Runnable newGeneration = () -> effects.add(new Effect.NewGeneration<>());
+        var refuter = new VersionRefuter(context, newGeneration);
         followers = new Followers(context, outbox);
         spreader = new WriteSpreader(context, outbox, followers);
         reconciliation = new FullReconciliation(context, outbox, rounds);
@@ -116,7 +122,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         changes = new ChangePublisher(context);
         lwwTombstones = new LwwTombstones(context);
         restartGrace = new RestartGrace(context);
-        expiry = new Expiry(context);
+        majorityClock = new MajorityClock(context, outbox);
+        expiry = new Expiry(context, majorityClock);
+        history = new HistoryGuard(context, outbox, reconciliation, waits, newGeneration);
         store.listener = this::onReplaced;
     }
 
@@ -135,7 +143,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void onReplaced(StateKey key, Entry before, Entry after) {
         reconciliation.onReplaced(key, before);
-        lwwTombstones.onReplaced(key, after);
+        lwwTombstones.onReplaced(key, before, after);
         if (persister != null) persister.onReplaced(key, before, after);
     }
 
@@ -147,7 +155,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             Input<StateMessage, StateCommand> input, ProtocolContext node, List<Effect<StateMessage>> effects) {
         this.effects = effects;
         context.nowNanos = node.nowNanos();
-        outbox.datagramBytes = node.maxDatagramBytes();
+        outbox.datagramBytes =
+                node.maxDatagramBytes() - (store.logs.position().count() == 0 ? 0 : Outbox.POSITION_BYTES);
         context.clock.wallClock(node.epochMillis());
         store.visible.deadlines.setTime(context.clock.wallMillis(), context.nowNanos);
         context.isJoining = node.isJoining();
@@ -157,11 +166,15 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (input instanceof Input.MembershipChanged(MembershipEvent.Paused paused))
             context.members.onResume(paused.pauseNanos(), context.nowNanos);
         context.members.onLiveCount(node.liveMembers(), isGracefulLeave(input), context.nowNanos);
-        int first = effects.size();
+        persistIndex = effects.size();
         long logsBefore = store.logs.hash();
         refreshMembers(input, node);
         switch (input) {
-            case Input.Received(Address from, StateMessage message) -> onMessage(from, message);
+            case Input.Received(Address from, StateMessage.Positioned(var position, StateMessage message)) ->
+                onMessage(from, position, message);
+            case Input.Received(Address from, StateMessage message) ->
+                onMessage(from, RetiredOrigins.Position.START, message);
+            case Input.ClockJumped(long nanos) -> history.onClockJumped(nanos);
             case Input.CommandReceived(long id, StateCommand command) -> {
                 try {
                     onCommand(id, command);
@@ -181,6 +194,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         expiry.tick();
         if (store.repeatDeletes(context.sharedOrigin)) context.onLocalWrite(context.sharedOrigin);
         if (!context.written.isEmpty()) spreadWrites();
+        if (!(input instanceof Input.CommandReceived(long id, StateCommand.Restore restore)))
+            history.update(input instanceof Input.Tick);
         pulls.serve();
         reconciliation.respond();
         if (store.logs.hash() != logsBefore) watches.onAdvanced();
@@ -190,7 +205,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         writes.updateCredit(node.hasNameConflict());
         changes.publish();
         StateEvent persist = persister == null ? null : persister.pollChanges();
-        if (persist != null) effects.add(first, new Effect.Publish<>(persist)); // before any command completes
+        if (persist != null) effects.add(persistIndex, new Effect.Publish<>(persist)); // before any command completes
     }
 
     private void spreadWrites() {
@@ -227,7 +242,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         }
     }
 
-    private void onMessage(Address from, StateMessage message) {
+    private void onMessage(Address from, RetiredOrigins.Position position, StateMessage message) {
+        if (!history.admits(from, position, message)) return;
         switch (message) {
             case Summary summary -> scuttlebutt.onMessage(from, summary);
             case Offer offer -> puller.onOffer(from, offer);
@@ -248,6 +264,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case Entries entries -> reconciliation.onMessage(from, entries);
             case Finished finished -> reconciliation.onMessage(from, finished);
 
+            case StateMessage.TimeRequest() -> majorityClock.onRequest(from);
+            case StateMessage.TimeReply(long epochMillis) -> majorityClock.onReply(from, epochMillis);
+            case StateMessage.Positioned nested -> throw new IllegalArgumentException("message is wrapped twice");
             case Encoded encoded -> throw new IllegalArgumentException("message was not decoded");
         }
     }
@@ -261,7 +280,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         activeLoader.add(batch.items(), batch.intact());
         if (batch.more()) return;
         // All of it is already persisted.
-        store.listener = (key, before, after) -> lwwTombstones.onReplaced(key, after);
+        store.listener = lwwTombstones::onReplaced;
         activeLoader.fill(store, context.nodeStateOrigin);
         store.listener = this::onReplaced;
         if (persister != null) persister.onRestored(activeLoader);
@@ -295,6 +314,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                     store.logs.archiveRetired(context.nowNanos);
                     reconcileIfStuck();
                     pulls.trim();
+                    if (persister != null) persister.onHeartbeat();
                     if (rounds.isIdle() && digest() != 0) exchange();
                     context.timers.set(Timer.HEARTBEAT, context.nowNanos + context.settings.heartbeatNanos());
                 }
@@ -347,7 +367,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             started = true;
             context.timers.set(
                     Timer.HEARTBEAT, context.nowNanos + context.random.nextLong(context.settings.heartbeatNanos()) + 1);
-            store.logs.setEndedTest(origin -> origin.shared() && context.members.hasEnded(origin));
+            store.logs.setMembers(context.members);
+            history.onStart();
             updateMembers(MemberSnapshot.EMPTY, node.self());
             checkAllOrigins();
         }
@@ -376,7 +397,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             Member before = change.before();
             Member after = change.after();
 
-            if (before != null && change.isDeparture()) expiry.onDeparture(before);
             if (before != null && after != null && before.generation() == after.generation()) continue;
             if (before != null) onProcessEnded(before);
             if (after != null) store.collector.updateEnded(new Origin(after.name(), after.generation(), true));
@@ -420,6 +440,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
      * the new origins.
      */
     private void onNewGeneration(long generation) {
+        history.beforeNewGeneration();
         Origin before = context.nodeStateOrigin;
         List<Map.Entry<StateKey, Sibling>> localValues = new ArrayList<>();
         Namespaces.nodeStateOf(store, before.node()).forEach((key, entry) -> {
@@ -441,7 +462,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     // ---- effects ----
 
     private void publish(StateEvent event) {
-        effects.add(new Effect.Publish<>(event));
+        if (event instanceof StateEvent.SetAside) effects.add(persistIndex++, new Effect.Publish<>(event));
+        else effects.add(new Effect.Publish<>(event));
     }
 
     private void complete(long id, Object result) {
@@ -500,10 +522,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         });
     }
 
-    /** Each range is one complete version. */
+    /** Each range is one complete version, or the progress of the history. */
     @Override
     public List<SequenceRange> syncRanges() {
-        return rangesOf(log -> true);
+        List<SequenceRange> ranges = rangesOf(log -> true);
+        long progress = store.logs.position().progress();
+        if (progress > 0) ranges.add(new SequenceRange(HISTORY_SOURCE, progress, progress));
+        return ranges;
     }
 
     private List<SequenceRange> rangesOf(Predicate<OriginLog> selected) {
@@ -516,6 +541,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     @Override
     public boolean contains(SequenceRange range) {
+        if (range.source() == HISTORY_SOURCE) return store.logs.position().progress() >= range.last();
         OriginLog log = store.logs.get(range.source());
         return log != null && log.complete >= range.last();
     }
@@ -569,7 +595,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     /** Returns a digest that is equal on nodes with the same updates; 0 for none. */
     int digest() {
-        return OriginLogRegistry.fold(store.logs.hash());
+        return OriginLogRegistry.fold(store.logs.hash() + store.logs.position().progress());
     }
 
     /** Returns the origin of this node's node state. */

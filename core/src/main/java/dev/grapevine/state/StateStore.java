@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,7 @@ public final class StateStore {
     final OriginLogRegistry logs;
     final TombstoneCollector collector;
     final SiblingLimit siblingLimit = new SiblingLimit();
+    final CollectedDeletes collectedDeletes = new CollectedDeletes();
     private long valueBytes;
     Listener listener = (key, before, after) -> {};
     private final TreeSet<StateKey> deletesToRepeat =
@@ -222,9 +224,13 @@ public final class StateStore {
 
         long version = nextVersion(localOrigin);
         return write(localOrigin, key, entry -> {
-            long later = timestamp == 0 || entry.isTombstone()
-                    ? timestamp
-                    : Math.max(timestamp, entry.latest().nextTimestamp());
+            long later = timestamp == 0
+                    ? 0
+                    : Math.max(
+                            timestamp,
+                            entry.isTombstone()
+                                    ? collectedDeletes.since(key, timestamp) + 1
+                                    : entry.latest().nextTimestamp());
             return entry.afterWrite(
                     context == null ? entry.context() : context,
                     new Sibling(localOrigin, version, later, value, deadlineMillis, false));
@@ -373,8 +379,15 @@ public final class StateStore {
                 ? SiblingLimit.mayHaveLostAWinner(before, remote, after)
                         || SiblingLimit.mayHaveLostAWinner(remote, before, after)
                 : siblingLimit.hasRoomAgain(key, after) && !after.context().equals(remote.context());
-        if (dependsOnOrder) deletesToRepeat.add(key);
-        replace(key, before, after);
+        boolean wasDeleted = losesToCollectedDelete(key, after);
+        if (dependsOnOrder || wasDeleted) deletesToRepeat.add(key);
+        replace(key, before, wasDeleted ? new Entry(after.context(), List.of()) : after);
+    }
+
+    private boolean losesToCollectedDelete(StateKey key, Entry entry) {
+        return !entry.isTombstone()
+                && Namespaces.isLww(key)
+                && collectedDeletes.since(key, entry.latest().nextTimestamp()) != 0;
     }
 
     /** Replaces a key's entry. */
@@ -441,6 +454,28 @@ public final class StateStore {
             collectMerged(visible.table.reserve(key), key, entryOf(key), Entry.ABSENT);
             visible.inherit(key);
         }
+    }
+
+    /** Drops all that some origins wrote, as if it had never arrived. Returns the number of keys that had any of it. */
+    int forget(Predicate<OriginLog> selected) {
+        List<OriginLog> forgotten = logs.all().stream().filter(selected).toList();
+        int keys = 0;
+        for (OriginLog log : forgotten)
+            for (StateKey key : keysAfter(log, 0, Integer.MAX_VALUE)) {
+                Entry before = entryOf(key);
+                VersionVector kept = before.context().filter(origin -> !selected.test(logs.of(origin)));
+                collect(
+                        key,
+                        before,
+                        new Entry(
+                                kept,
+                                before.siblings().stream()
+                                        .filter(sibling -> sibling.isCoveredBy(kept))
+                                        .toList()));
+                keys++;
+            }
+        for (OriginLog log : forgotten) logs.drop(log.origin);
+        return keys;
     }
 
     // ---- full reconciliation ----

@@ -17,8 +17,10 @@ import java.util.function.Consumer;
  * <li>{@code f}: a key of this node's node state, followed by its name in UTF-8. The value is stored as is.
  * <li>{@code t}: the same for a value with a deadline, whose 8 bytes precede it. A name has one of the two records.
  * <li>{@code c}: only read; see {@link LegacyValues}.
- * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has two versions: updates
- *     are complete up to the first, and tombstones were collected up to the second.
+ * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has three numbers: updates
+ *     are complete up to the first, and tombstones were collected up to the second. The third, which 0.1.0
+ *     lacks, is when the process started.
+ * <li>{@code r} and {@code d}: {@link RetiredOrigins} and {@link CollectedDeletes}, in wire format.
  * </ul>
  */
 final class StorageCodec {
@@ -27,6 +29,8 @@ final class StorageCodec {
     static final byte EXPIRING_NODE_STATE = 't';
     static final byte CONTENT = 'c';
     static final byte PROGRESS = 'p';
+    static final byte RETIRED_ORIGINS = 'r';
+    static final byte COLLECTED_DELETES = 'd';
 
     private StorageCodec() {}
 
@@ -83,13 +87,25 @@ final class StorageCodec {
 
     static byte[] progress(OriginLog log) {
         Fields out = Fields.growingWriter();
-        for (long version : new long[] {log.complete, log.collected}) out.varint(version, 0, Origin.MAX_VERSION);
+        for (long version : new long[] {log.complete, log.collected, log.startedMillis})
+            out.varint(version, 0, Origin.MAX_VERSION);
         return out.toByteArray();
     }
 
     static long[] progress(byte[] value) {
         Fields in = Fields.reader(ByteBuffer.wrap(value));
-        return new long[] {in.varint(0L, 0, Origin.MAX_VERSION), in.varint(0L, 0, Origin.MAX_VERSION)};
+        return new long[] {
+            in.varint(0L, 0, Origin.MAX_VERSION),
+            in.varint(0L, 0, Origin.MAX_VERSION),
+            in.hasMore(false) ? in.varint(0L, 0, Origin.MAX_GENERATION) : 0
+        };
+    }
+
+    /** Returns the only record of a type. */
+    static StorageRecord singleton(byte type, Consumer<Fields> value) {
+        Fields out = Fields.growingWriter();
+        value.accept(out);
+        return new StorageRecord(new byte[] {type}, out.toByteArray());
     }
 
     static byte[] value(KeyedEntry item) {

@@ -255,6 +255,7 @@ class ExtremeValuesTest {
             return List.of(List.of(
                     sampleValues(list.getActualTypeArguments()[0], name, parts).getFirst()));
         Class<?> rawType = type == RingMembership.class ? OpenRing.class : (Class<?>) type;
+        if (rawType == StateMessage.class && !name.isEmpty()) return List.of(new StateMessage.TimeRequest()); // wrapped
         if (rawType.isSealed()) {
             List<Object> all = new ArrayList<>();
             for (Class<?> subtype : rawType.getPermittedSubclasses())
@@ -275,7 +276,7 @@ class ExtremeValuesTest {
                     case "boolean" -> true;
                     case "String" -> "n1";
                     case "int[]" -> new int[] {1};
-                    case "long[]" -> new long[] {1};
+                    case "long[]" -> name.equals("rows") ? new long[] {1, 1, 1} : new long[] {1};
                     case "byte[]" -> new byte[name.equals("votes") ? VOTES : 1];
                     case "VersionVector" -> VersionVector.of((Origin) parts.get(Origin.class.getName()), 1);
                     case "CodedSymbols" -> newInstance(rawType, new Class<?>[] {int.class, int.class}, 0, 1);

@@ -245,13 +245,13 @@ class ModelCheckTest {
 
     /** Applies the outcome of a {@link FullReconciliation}. */
     private static void reconcile(StateStore from, StateStore to) {
-        VersionVector completed = from.logs.vector(Set.of(), log -> log.complete);
+        VersionVector completed = from.logs.vector(log -> log.complete);
         TreeSet<StateKey> keys = new TreeSet<>();
         for (StateStore replica : List.of(from, to)) {
             keys.addAll(replica.entries().keySet());
         }
         for (StateKey key : keys) to.reconcile(key, from.entryOf(key), completed);
-        to.finishReconciliation(completed, from.logs.vector(Set.of(), log -> log.collected));
+        to.finishReconciliation(completed, from.logs.vector(log -> log.collected));
     }
 
     private static boolean mayHaveGap(StateStore store) {

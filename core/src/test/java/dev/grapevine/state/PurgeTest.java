@@ -63,6 +63,8 @@ class PurgeTest {
         for (StateReplica node : cluster.nodes)
             assertThat(node.store().entries()).isEmpty();
         for (var disk : cluster.disks)
-            assertThat(disk.values()).allMatch(stored -> stored.key()[0] == StorageCodec.PROGRESS);
+            assertThat(disk.values())
+                    .extracting(stored -> stored.key()[0])
+                    .isSubsetOf(StorageCodec.PROGRESS, StorageCodec.RETIRED_ORIGINS, StorageCodec.COLLECTED_DELETES);
     }
 }

@@ -345,8 +345,9 @@ final class StateCluster {
     private void perform(int node, Effect<StateMessage> effect) {
         switch (effect) {
             case Effect.Send<StateMessage>(Address to, StateMessage message, boolean stream) -> {
-                byte[] encoded = ((Encoded) message).bytes();
+                byte[] encoded = Encoded.of(message).bytes();
                 StateMessage decoded = StateMessage.decode(ByteBuffer.wrap(encoded));
+                if (decoded instanceof StateMessage.Positioned positioned) decoded = positioned.message();
                 onSend.accept(decoded);
                 switch (decoded) {
                     case StateMessage.Comparison compared -> reconciliationBytes += encoded.length;
@@ -356,7 +357,7 @@ final class StateCluster {
                 transmit(node, to.port() - 1, encoded, stream);
             }
             case Effect.Broadcast<StateMessage>(StateMessage message) -> {
-                byte[] encoded = ((Encoded) message).bytes();
+                byte[] encoded = Encoded.of(message).bytes();
                 for (int to = 0; to < nodes.length; to++) if (to != node) transmit(node, to, encoded, false);
             }
             case Effect.AnnounceRings<StateMessage> rings -> throw new AssertionError("state has no rings");

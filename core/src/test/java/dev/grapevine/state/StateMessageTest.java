@@ -69,8 +69,7 @@ public class StateMessageTest {
                         true),
                 new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), 7, new byte[] {5}, true, true),
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
-                new StateMessage.Fetch(
-                        7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared), new long[] {-3}),
+                new StateMessage.Fetch(7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared)),
                 new StateMessage.Entries(200, entries, true),
                 new StateMessage.PullEntries(200, 1 << 20),
                 new StateMessage.Finished(
@@ -79,7 +78,13 @@ public class StateMessageTest {
                         new long[] {5},
                         VersionVector.of(A, 3),
                         VersionVector.of(NODE_STATE, 1),
-                        VersionVector.of(A, 9)),
+                        VersionVector.of(A, 9),
+                        VersionVector.of(A, 1L << 40),
+                        RetiredOrigins.NONE.with(-3, 4, 1L << 40),
+                        new long[] {-5, 6}),
+                new StateMessage.TimeReply(1L << 40),
+                new StateMessage.Positioned(
+                        new RetiredOrigins.Position(700, 500, 300, 1L << 40), new StateMessage.TimeRequest()),
                 new StateMessage.Stable(4, List.of(new OriginVersion(1, 2, 0))));
     }
 

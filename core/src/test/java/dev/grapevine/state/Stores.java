@@ -37,10 +37,7 @@ final class Stores {
             if (!store.visible.isInherited(key)) items.add(new KeyedEntry(key, entry));
         });
 
-        return new Snapshot(
-                items,
-                store.logs.vector(Set.of(), log -> log.complete),
-                store.logs.vector(Set.of(), log -> log.collected));
+        return new Snapshot(items, store.logs.vector(log -> log.complete), store.logs.vector(log -> log.collected));
     }
 
     /** Returns an independent deep copy without listeners. */

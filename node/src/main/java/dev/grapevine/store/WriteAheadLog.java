@@ -29,6 +29,9 @@ import org.slf4j.LoggerFactory;
  * sectors. Thread-safe; the directory is locked exclusively.
  */
 public final class WriteAheadLog implements AutoCloseable {
+    /** The file that {@link #setAside} writes. */
+    public static final String SET_ASIDE = "log.outdated";
+
     private static final Logger LOG = LoggerFactory.getLogger(WriteAheadLog.class);
     private static final long COMPACTION_STEP_BYTES = 1 << 18;
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -64,10 +67,13 @@ public final class WriteAheadLog implements AutoCloseable {
         @Nullable
         Iterator<StorageRecord> snapshot;
 
+        @Nullable
+        Map<Key, byte @Nullable []> beforeSetAside;
+
         boolean isLast;
 
         boolean isEmpty() {
-            return changes.isEmpty() && flushes.isEmpty() && snapshot == null;
+            return changes.isEmpty() && flushes.isEmpty() && snapshot == null && beforeSetAside == null;
         }
     }
 
@@ -170,6 +176,12 @@ public final class WriteAheadLog implements AutoCloseable {
         }
     }
 
+    /** Keeps the log with all changes so far, and no later one, as {@value #SET_ASIDE}. Does not block. */
+    public synchronized void setAside() {
+        if (pending.beforeSetAside == null) pending.beforeSetAside = new LinkedHashMap<>(pending.changes);
+        notifyAll();
+    }
+
     /** Returns whether the owner should call {@link #offerSnapshot}, because a compaction is due. */
     public boolean needsSnapshot() {
         return needsSnapshot;
@@ -240,6 +252,11 @@ public final class WriteAheadLog implements AutoCloseable {
                 nextCheckNanos = System.nanoTime() + CHECK_NANOS;
                 isUnchecked = false;
             } else if (!next.changes.isEmpty()) isUnchecked = true;
+            if (next.beforeSetAside != null) {
+                log.append(next.beforeSetAside);
+                log.copyTo(SET_ASIDE);
+                next.beforeSetAside = null;
+            }
             if (next.snapshot != null) log.startCompaction(next.snapshot);
             log.append(next.changes);
             if (fsyncAt == Long.MAX_VALUE && !next.changes.isEmpty()) fsyncAt = System.nanoTime() + fsyncIntervalNanos;
@@ -258,6 +275,7 @@ public final class WriteAheadLog implements AutoCloseable {
         } catch (IOException | RuntimeException | Error error) {
             log.abortCompaction();
             IOException cause = error instanceof IOException io ? io : new IOException(error);
+            if (next.beforeSetAside != null) log.copyTo(SET_ASIDE);
             if (log.isUsable()) retry(next.changes);
             needsSnapshot = log.shouldCompact();
             report(cause);
@@ -273,7 +291,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /** After an fsync, adds the flushes requested meanwhile, unless they wait for newer changes. */
     private synchronized void addSatisfied(List<CompletableFuture<Void>> pendingFlushes) {
-        if (!pending.changes.isEmpty()) return;
+        if (!pending.changes.isEmpty() || pending.beforeSetAside != null) return;
         pendingFlushes.addAll(pending.flushes);
         pending.flushes.clear();
     }

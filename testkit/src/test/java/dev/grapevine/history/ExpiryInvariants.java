@@ -7,6 +7,7 @@ import dev.grapevine.history.ExpiryWorkload.Listened;
 import dev.grapevine.history.ExpiryWorkload.Put;
 import dev.grapevine.history.ExpiryWorkload.Shown;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,12 +74,14 @@ final class ExpiryInvariants {
                                 .anyMatch(failed -> failed.at() < shown.at()
                                         && failed.fact().member().equals(writer.name));
                 if (isGone && write.put().kind() == Kind.NODE_STATE) continue;
-                long clock = latestClock(
-                        history,
-                        write.call.invokedAt,
-                        shown.at(),
-                        other -> isGone || other == writer || other == shown.instance());
-                long earlyMillis = write.fromMillis + write.put().ttlMillis() - clock;
+                // The reader's own clock, two other clocks, or the writer's monotonic one must have reached the
+                // deadline.
+                double from = write.call.invokedAt;
+                long clock = latestClock(history, from, shown.at(), other -> other == shown.instance());
+                clock = Math.max(clock, write.fromMillis + (long) (1100 * (shown.at() - from)));
+                long deadline = write.fromMillis + write.put().ttlMillis();
+                long earlyMillis = deadline
+                        - (clock >= deadline ? clock : Math.max(clock, secondLatestClock(history, from, shown.at())));
                 checks.require(
                         earlyMillis <= ROUNDING_MILLIS,
                         shown,
@@ -192,6 +195,18 @@ final class ExpiryInvariants {
                 .max()
                 .orElse(Long.MAX_VALUE / 2);
         return latest + (long) (1100 * ExpiryWorkload.SAMPLE_INTERVAL); // until the next sample, with drift
+    }
+
+    private static long secondLatestClock(History history, double from, double to) {
+        return history.events(Clock.class).stream()
+                .filter(event -> event.at() >= from && event.at() <= to)
+                .map(Event::instance)
+                .distinct()
+                .map(process -> latestClock(history, from, to, other -> other == process))
+                .sorted(Comparator.reverseOrder())
+                .skip(1)
+                .findFirst()
+                .orElse(0L);
     }
 
     private static Collection<Event<Shown>> finalReads(History history) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Values with a time to live. */
@@ -275,5 +276,20 @@ class ExpiryTest {
         cluster.await(map(0).put("k", "v", Duration.ofNanos(1)));
         cluster.runFor(ofMillis(2));
         assertThat(map(0).get("k")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "0, true", "1, true", "2, false"})
+    void noSingleClockEndsValuesForAll(int ahead, boolean writerLeaves) {
+        cluster.awaitJoined();
+        map(2).put("k", "v", ofMinutes(30));
+        cluster.runFor(ofSeconds(5));
+        if (writerLeaves) cluster.node(2).close();
+        cluster.runFor(ofMinutes(1));
+        setClock(ahead, HOUR_MILLIS);
+        cluster.runFor(ofSeconds(40));
+        setClock(ahead, 0);
+        cluster.runFor(ofSeconds(30));
+        assertThat(map(ahead == 0 ? 1 : 0).get("k")).hasValue("v");
     }
 }

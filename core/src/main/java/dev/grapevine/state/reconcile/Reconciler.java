@@ -132,6 +132,11 @@ public final class Reconciler {
         return request(exchange, exchange.request, nowNanos);
     }
 
+    /** Ends the exchange that this node has started, without an effect. */
+    public void cancel() {
+        outgoing = null;
+    }
+
     /** Returns when {@link #tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
     public long nextDeadlineNanos() {
         return outgoing == null ? Long.MAX_VALUE : outgoing.deadlineNanos;

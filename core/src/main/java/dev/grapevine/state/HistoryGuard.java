@@ -1,0 +1,135 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.state.RetiredOrigins.Position;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps state that is older than the remembered history ({@link RetiredOrigins}) out of the cluster. Every message carries
+ * its sender's position, and one from before the horizon is dropped. A replica that finds itself there sets aside all
+ * origins that may have been forgotten, with its progress on them, and fetches the state as a new node does. So it neither
+ * revives a value nor deletes one.
+ */
+final class HistoryGuard {
+    // The horizon advances no faster, so that many members that end at once do not outdate one that is briefly away.
+    private static final long NANOS_PER_STEP = 2_000_000_000L;
+    private static final long STARTUP_NANOS = 10_000_000_000L;
+    private static final int LAG_INTERVALS = 10; // members see a retirement at slightly different times
+
+    private final ReplicaContext context;
+    private final OriginLogRegistry logs;
+    private final Outbox outbox;
+    private final FullReconciliation reconciliation;
+    private final ReplicationWaits waits;
+    private final Runnable newGeneration;
+
+    private @Nullable Position awaitsGeneration; // the position to skip to then
+    private long startedNanos;
+    private long steppedNanos;
+    private long steppedHorizon;
+    private long wantedProgress;
+    private long wantedSinceNanos;
+
+    HistoryGuard(
+            ReplicaContext context,
+            Outbox outbox,
+            FullReconciliation reconciliation,
+            ReplicationWaits waits,
+            Runnable newGeneration) {
+        this.context = context;
+        this.outbox = outbox;
+        this.reconciliation = reconciliation;
+        this.waits = waits;
+        this.newGeneration = newGeneration;
+        logs = context.store.logs;
+    }
+
+    void onStart() {
+        startedNanos = context.nowNanos;
+        steppedNanos = context.nowNanos;
+    }
+
+    /** Notes a suspend, during which the monotonic clock stood still. */
+    void onClockJumped(long nanos) {
+        startedNanos -= nanos;
+    }
+
+    /** Returns whether to handle a message of a peer at this position. */
+    boolean admits(Address from, Position peer, StateMessage message) {
+        Position own = logs.position();
+        boolean isOutdated = peer.count() < own.horizon();
+        if (isOutdated || message instanceof StateMessage.Summary && peer.progress() < own.progress())
+            outbox.sendDigest(from, List.of()); // any message tells it this node's position
+        if (isOutdated) return false;
+        if (own.count() < peer.horizon()) {
+            if (!context.members.livePeers().contains(from)) return false;
+            OriginLog ownLog = logs.get(context.sharedOrigin);
+            if (ownLog != null && mayBeForgotten(ownLog, peer)) {
+                awaitsGeneration = peer; // or this process would use its versions again
+                newGeneration.run();
+                return false;
+            }
+            skipTo(peer);
+        }
+        logs.retired = logs.retired.withHorizon(peer.horizon(), peer.horizonMillis());
+        if (peer.progress() > logs.position().progress()) catchUp(from, peer);
+        return true;
+    }
+
+    private void catchUp(Address from, Position peer) {
+        if (wantedProgress <= logs.position().progress()) {
+            wantedProgress = peer.progress();
+            wantedSinceNanos = context.nowNanos;
+        }
+        if (logs.position().isPartial()
+                || context.nowNanos - startedNanos < STARTUP_NANOS
+                || context.nowNanos - wantedSinceNanos >= LAG_INTERVALS * context.settings.intervalNanos())
+            reconciliation.start(from);
+    }
+
+    /** Must precede the renumbering of this node's writes. */
+    void beforeNewGeneration() {
+        if (awaitsGeneration == null) return;
+        skipTo(awaitsGeneration);
+        waits.onSetAside(context.sharedOrigin);
+        awaitsGeneration = null;
+    }
+
+    private boolean mayBeForgotten(OriginLog log, Position peer) {
+        // A new process is younger than the horizon, whatever the wall clocks say.
+        if (log.origin.equals(context.sharedOrigin)
+                && context.nowNanos - startedNanos < RetiredOrigins.WINDOW * NANOS_PER_STEP) return false;
+        return log.origin.shared() && log.startedMillis <= peer.horizonMillis();
+    }
+
+    private void skipTo(Position peer) {
+        long missed = peer.count() - logs.position().count();
+        reconciliation.abort();
+        int keys = context.store.forget(log -> mayBeForgotten(log, peer));
+        logs.retired = RetiredOrigins.emptyAt(peer);
+        if (keys > 0) context.publish(new StateEvent.SetAside(keys, missed, context.nowNanos));
+    }
+
+    /**
+     * Counts new retirements, and advances the horizon. A node that may be apart from the cluster does neither: restarts
+     * behind a partition must not make its state look recent, or that of the cluster old.
+     */
+    void update(boolean isTick) {
+        if (logs.position().count() - RetiredOrigins.WINDOW <= logs.position().horizon()) {
+            steppedNanos = context.nowNanos;
+            if (!logs.hasNewRetirements()) return;
+        }
+        boolean mayGetSeeds = isTick && context.view.size() == 1 && context.nowNanos - startedNanos < STARTUP_NANOS;
+        if (mayGetSeeds || context.isJoining || context.view.size() < context.members.minLive()) return;
+        logs.recordRetirements(context.clock.wallMillis());
+        long steps = (context.nowNanos - steppedNanos) / NANOS_PER_STEP;
+        if (logs.position().horizon() != steppedHorizon) steps = 0; // a peer has taken them
+        else if (steps == 0) return;
+        long horizon =
+                Math.min(logs.position().horizon() + steps, logs.position().count() - RetiredOrigins.WINDOW);
+        logs.retired = logs.retired.withHorizon(horizon, 0);
+        steppedHorizon = logs.position().horizon();
+        steppedNanos = context.nowNanos;
+    }
+}
