@@ -46,6 +46,8 @@ final class ConvergenceTracker {
 
     void onLocalWrite(Origin origin) {
         long nanos = context.nowNanos;
+        // Ages count only from when tracking starts, so until then the latest write stands for all.
+        if (!isTracking()) unreplicated.removeIf(write -> write.origin.equals(origin));
         UnreplicatedWrite last = unreplicated.peekLast();
         // Coalesce writes within one interval: only the age of the oldest matters.
         if (last != null && last.origin.equals(origin) && nanos - last.nanos < context.settings.intervalNanos())

@@ -32,14 +32,15 @@ record RetiredOrigins(Position position, long[] rows) {
      *
      * @param count the number of its latest retirement
      * @param size how many it has kept
+     * @param horizon starts below 0, so that it has as far to go in a new cluster as in an old one
      * @param horizonMillis no origin up to the horizon started later than this
      */
     record Position(long count, int size, long horizon, long horizonMillis) {
-        static final Position START = new Position(0, 0, 0, 0);
+        static final Position START = new Position(0, 0, -WINDOW, 0);
 
         /** Returns whether the replica has skipped retirements after the horizon, and has yet to fetch them. */
         boolean isPartial() {
-            return count - size > horizon;
+            return count - size > Math.max(0, horizon);
         }
 
         /** Returns a number that is greater on a replica which knows more. */
@@ -52,7 +53,7 @@ record RetiredOrigins(Position position, long[] rows) {
             return new Position(
                     last,
                     f.varint(size, 0, (int) Math.min(last, Integer.MAX_VALUE)),
-                    f.varint(horizon, 0, last),
+                    f.varint(horizon + WINDOW, 0, last + WINDOW) - WINDOW,
                     f.varint(horizonMillis, 0, Origin.MAX_GENERATION));
         }
     }

@@ -190,7 +190,9 @@ final class ConnectionPool {
         byPeer.remove(peer, connection);
         if (hasFailed) {
             failedNanos.putLast(peer, context.nowNanos);
-            if (failedNanos.size() > MAX_RECENT_FAILURES) failedNanos.pollFirstEntry();
+            while (failedNanos.size() > MAX_RECENT_FAILURES
+                    || context.nowNanos - failedNanos.firstEntry().getValue() > context.timeoutNanos)
+                failedNanos.pollFirstEntry();
             listener.onTcpResult(peer, false);
         }
         if (hasLost) listener.onLost(peer);
