@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-seeds</artifactId>
   <name>Grapevine Seeds</name>
-  <description>Finds a node's seeds in DNS SRV records, the Kubernetes API or a database table.</description>
+  <description>Finds a node's seeds in DNS SRV records, the Kubernetes API or a database table, and keeps the records of an arbiter in the last two.</description>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

@@ -1,4 +1,4 @@
-/** Seed providers for DNS SRV records, the Kubernetes API and JDBC. */
+/** Seed providers for DNS SRV records, the Kubernetes API and JDBC, and arbiters for the last two. */
 module dev.grapevine.seeds {
     requires static org.jspecify;
     requires transitive dev.grapevine;

@@ -115,8 +115,8 @@ final class SeedDiscovery implements SeedPoller.Host {
 
     @Override
     public SeedProvider.Context context(Duration interval) {
-        return new SeedProvider.Context(
-                cluster, name, driver.read(() -> machine.membership().self().address()), interval);
+        return driver.read(() -> new SeedProvider.Context(
+                cluster, name, machine.membership().self().address(), interval, machine.isInSync()));
     }
 
     @Override

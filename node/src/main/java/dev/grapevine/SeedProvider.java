@@ -20,8 +20,9 @@ public interface SeedProvider {
      *
      * @param address its advertised address, which may change
      * @param interval the longest pause until its next poll; a registration should last a few times as long
+     * @param isReady whether it has completed its {@link Grapevine#initialSync}
      */
-    record Context(String cluster, String name, Address address, Duration interval) {}
+    record Context(String cluster, String name, Address address, Duration interval, boolean isReady) {}
 
     /**
      * What a registry knows about the processes of a cluster.

@@ -669,6 +669,11 @@ public final class NodeMachine implements Machine {
         return protocols.get(RumorProtocol.class);
     }
 
+    /** Returns whether the initial sync has completed. */
+    public boolean isInSync() {
+        return protocols.get(InitialSync.class).isInSync();
+    }
+
     /** Returns the topic protocol. */
     public TopicProtocol topics() {
         return protocols.get(TopicProtocol.class);

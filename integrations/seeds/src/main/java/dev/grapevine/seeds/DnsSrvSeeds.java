@@ -33,6 +33,7 @@ import org.xbill.DNS.Type;
  */
 public final class DnsSrvSeeds implements SeedProvider {
     private static final int DNS_PORT = 53;
+    private static final int MAX_TARGETS = 100; // one live member suffices to join
     private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(3);
 
     private final Name name;
@@ -72,6 +73,12 @@ public final class DnsSrvSeeds implements SeedProvider {
         return new DnsSrvSeeds(name, parsed);
     }
 
+    /** Returns a listing that is not complete, since name servers omit unhealthy targets and truncate long answers. */
+    @Override
+    public Listing list(Context node) throws IOException {
+        return new Listing(seeds(node), List.of(), false);
+    }
+
     @Override
     public List<String> seeds(Context node) throws IOException {
         Resolver resolver = resolver();
@@ -82,7 +89,7 @@ public final class DnsSrvSeeds implements SeedProvider {
                 .sorted(Comparator.comparingInt(SRVRecord::getPriority)
                         .thenComparing(SRVRecord::getTarget)
                         .thenComparingInt(SRVRecord::getPort))
-                .limit(Seeds.MAX)
+                .limit(MAX_TARGETS)
                 .toList();
         List<String> seeds = new ArrayList<>();
         for (SRVRecord record : records)

@@ -1,28 +1,30 @@
 package dev.grapevine.seeds;
 
+import static dev.grapevine.seeds.SqlTable.query;
+import static dev.grapevine.seeds.SqlTable.update;
+
 import dev.grapevine.SeedProvider;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Calendar;
 import java.util.List;
-import java.util.Objects;
 import java.util.TimeZone;
 import javax.sql.DataSource;
 
 /**
  * Finds seeds in a table of the application's database, like JGroups' {@code JDBC_PING}. Each poll renews this node's row,
- * deletes expired ones, and returns the 100 most recently renewed rows of its cluster. A row expires after three poll
- * intervals by the database's clock, and a node that closes deletes its own. If all rows of a cluster have expired, as after an outage of the
- * database, they count for three more seconds. Clusters can share the table. Immutable.
+ * deletes expired ones, and returns all rows of its cluster. A row is ready once its node has completed its initial sync.
+ * A node that closes deletes its own. Clusters can share the table. Thread-safe.
+ *
+ * <p>A row expires after three poll intervals by the database's clock. Only a provider that has itself reached the
+ * database throughout that long deletes it, so the listing stays complete across an outage.
  *
  * <p>The table is created if it is missing. Where the application may not do that, run this beforehand:
  * <pre>{@code
  * CREATE TABLE grapevine_seeds (
  *     cluster_name VARCHAR(255) NOT NULL, address VARCHAR(64) NOT NULL, node_name VARCHAR(128) NOT NULL,
- *     renewed_millis NUMERIC(19) NOT NULL, expires_millis NUMERIC(19) NOT NULL,
+ *     renewed_millis NUMERIC(19) NOT NULL, expires_millis NUMERIC(19) NOT NULL, is_ready NUMERIC(1) NOT NULL,
  *     PRIMARY KEY (cluster_name, address))
  * }</pre>
  */
@@ -30,21 +32,24 @@ public final class JdbcSeeds implements SeedProvider {
     /** The name of the table unless another is given. */
     public static final String DEFAULT_TABLE = "grapevine_seeds";
 
+    private static final List<String> COLUMNS = List.of(
+            "cluster_name VARCHAR(255) NOT NULL",
+            "address VARCHAR(64) NOT NULL",
+            "node_name VARCHAR(128) NOT NULL",
+            "renewed_millis NUMERIC(19) NOT NULL",
+            "expires_millis NUMERIC(19) NOT NULL",
+            "is_ready NUMERIC(1) NOT NULL");
     private static final int LIFETIME_INTERVALS = 3;
-    private static final long REPRIEVE_MILLIS = 3_000;
     private static final long ABANDONED_MILLIS = 86_400_000; // then the nodes of other clusters delete a row too
-    private static final int QUERY_TIMEOUT_SECONDS = 5;
 
-    private interface Work<T> {
-        T run(Connection connection) throws SQLException;
-    }
+    private record Row(String address, boolean isReady) {}
 
-    private final DataSource dataSource;
-    private final String table;
+    private final SqlTable table;
+    private final Uptime uptime = new Uptime();
 
     private JdbcSeeds(DataSource dataSource, String table) {
-        this.dataSource = Objects.requireNonNull(dataSource, "dataSource must not be null");
-        this.table = table;
+        this.table =
+                new SqlTable(dataSource, table, COLUMNS, "cluster_name, address", "SELECT, INSERT, UPDATE and DELETE");
     }
 
     /** Returns a provider that uses the table {@value #DEFAULT_TABLE}. It borrows one connection during each poll. */
@@ -59,32 +64,40 @@ public final class JdbcSeeds implements SeedProvider {
      * @throws IllegalArgumentException if it is not one
      */
     public static JdbcSeeds of(DataSource dataSource, String table) {
-        if (!table.matches("[A-Za-z_]\\w*(\\.[A-Za-z_]\\w*){0,2}"))
-            throw new IllegalArgumentException(
-                    "invalid table \"" + table + "\": expected NAME or SCHEMA.NAME of letters, digits and underscores");
         return new JdbcSeeds(dataSource, table);
+    }
+
+    /** Returns five seconds, since a crash shows only after three intervals. */
+    @Override
+    public Duration pollInterval() {
+        return Duration.ofSeconds(5);
     }
 
     @Override
     public List<String> seeds(Context node) throws SQLException {
-        return withAutoCommit(connection -> {
-            long nowMillis = nowMillisCreatingTable(connection);
-            if (!hasLiveRow(connection, node.cluster(), nowMillis)) reprieve(connection, node.cluster(), nowMillis);
-            // Written before the read, so that of two nodes that start together at least one sees the other.
-            renew(connection, node, nowMillis);
-            update(
-                    connection,
-                    "DELETE FROM " + table + " WHERE (cluster_name = ? AND expires_millis <= ?) OR expires_millis <= ?",
-                    node.cluster(),
-                    nowMillis,
-                    nowMillis - ABANDONED_MILLIS);
-            return addresses(connection, node.cluster());
-        });
+        return list(node).seeds();
+    }
+
+    @Override
+    public Listing list(Context node) throws SQLException {
+        long intervalMillis = Math.max(1_000, node.interval().toMillis());
+        try {
+            return table.withConnection(connection -> {
+                long nowMillis = nowMillis(connection);
+                // Written before the read, so that of two nodes that start together at least one sees the other.
+                renew(connection, node, nowMillis, nowMillis + LIFETIME_INTERVALS * intervalMillis);
+                deleteExpired(connection, node.cluster(), nowMillis, uptime.onAnswer(nowMillis, intervalMillis));
+                return listing(connection, node.cluster());
+            });
+        } catch (SQLException | RuntimeException e) {
+            uptime.onFailure();
+            throw e;
+        }
     }
 
     @Override
     public void deregister(Context node) throws SQLException {
-        withAutoCommit(connection -> update(
+        table.withConnection(connection -> update(
                 connection,
                 "DELETE FROM " + table + " WHERE cluster_name = ? AND address = ? AND node_name = ?",
                 node.cluster(),
@@ -92,123 +105,46 @@ public final class JdbcSeeds implements SeedProvider {
                 node.name()));
     }
 
-    // No transaction, so that a node that freezes holds no lock.
-    private <T> T withAutoCommit(Work<T> work) throws SQLException {
-        try (Connection connection = dataSource.getConnection()) {
-            if (connection.getAutoCommit()) return work.run(connection);
-            connection.setAutoCommit(true);
-            try {
-                return work.run(connection);
-            } finally {
-                if (!connection.isClosed()) connection.setAutoCommit(false);
-            }
-        }
-    }
-
-    // Neither IF NOT EXISTS nor the error code of a missing table is portable.
-    private long nowMillisCreatingTable(Connection connection) throws SQLException {
-        try {
-            return nowMillis(connection);
-        } catch (SQLException unreadable) {
-            try {
-                update(
-                        connection,
-                        "CREATE TABLE " + table + " (cluster_name VARCHAR(255) NOT NULL, address VARCHAR(64) NOT NULL,"
-                                + " node_name VARCHAR(128) NOT NULL, renewed_millis NUMERIC(19) NOT NULL,"
-                                + " expires_millis NUMERIC(19) NOT NULL, PRIMARY KEY (cluster_name, address))");
-            } catch (SQLException notCreated) {
-                try {
-                    return nowMillis(connection); // another node may have been faster
-                } catch (SQLException e) {
-                    throw new SQLException(
-                            "cannot read the table " + table + " (" + unreadable.getMessage() + ") or create it ("
-                                    + notCreated.getMessage()
-                                    + "): create it, and grant SELECT, INSERT, UPDATE and DELETE on it",
-                            unreadable.getSQLState(),
-                            unreadable);
-                }
-            }
-            return nowMillis(connection);
-        }
-    }
-
     // Some databases need a FROM clause, and the aggregate makes it yield one row.
     private long nowMillis(Connection connection) throws SQLException {
-        try (PreparedStatement query =
-                        prepare(connection, "SELECT CURRENT_TIMESTAMP, COUNT(*) FROM " + table + " WHERE 1 = 0");
-                ResultSet row = query.executeQuery()) {
-            row.next();
-            // A timestamp without a zone must mean the same in every JVM.
-            return row.getTimestamp(1, Calendar.getInstance(TimeZone.getTimeZone("UTC")))
-                    .getTime();
-        }
-    }
-
-    private boolean hasLiveRow(Connection connection, String cluster, long nowMillis) throws SQLException {
-        String sql = "SELECT COUNT(*) FROM " + table + " WHERE cluster_name = ? AND expires_millis > ?";
-        try (PreparedStatement query = prepare(connection, sql, cluster, nowMillis);
-                ResultSet row = query.executeQuery()) {
-            return row.next() && row.getLong(1) > 0;
-        }
-    }
-
-    // All rows also expire in an outage of the database. A newcomer must try them before it assumes that it is the
-    // first.
-    private void reprieve(Connection connection, String cluster, long nowMillis) throws SQLException {
-        update(
-                connection,
-                "UPDATE " + table + " SET expires_millis = ? WHERE cluster_name = ? AND expires_millis <= ?",
-                nowMillis + REPRIEVE_MILLIS,
-                cluster,
-                nowMillis);
+        String sql = "SELECT CURRENT_TIMESTAMP, COUNT(*) FROM " + table + " WHERE 1 = 0";
+        // A timestamp without a zone must mean the same in every JVM.
+        Calendar utc = Calendar.getInstance(TimeZone.getTimeZone("UTC"));
+        return query(connection, sql, row -> row.getTimestamp(1, utc).getTime()).getFirst();
     }
 
     // The key is the address, so that a node with a duplicate name sees the holder's row instead of replacing it.
-    private void renew(Connection connection, Context node, long nowMillis) throws SQLException {
-        long expiresMillis =
-                nowMillis + LIFETIME_INTERVALS * Math.max(1_000, node.interval().toMillis());
+    private void renew(Connection connection, Context node, long nowMillis, long expiresMillis) throws SQLException {
         Object[] values = {
             node.name(),
             nowMillis,
             expiresMillis,
+            node.isReady() ? 1 : 0,
             node.cluster(),
             node.address().toString()
         };
-        String update = "UPDATE " + table
-                + " SET node_name = ?, renewed_millis = ?, expires_millis = ? WHERE cluster_name = ? AND address = ?";
-        String insert = "INSERT INTO " + table
-                + " (node_name, renewed_millis, expires_millis, cluster_name, address) VALUES (?, ?, ?, ?, ?)";
+        String update = "UPDATE " + table + " SET node_name = ?, renewed_millis = ?, expires_millis = ?, is_ready = ?"
+                + " WHERE cluster_name = ? AND address = ?";
+        String insert =
+                "INSERT INTO " + table + " (node_name, renewed_millis, expires_millis, is_ready, cluster_name, address)"
+                        + " VALUES (?, ?, ?, ?, ?, ?)";
         if (update(connection, update, values) == 0) update(connection, insert, values);
     }
 
-    private List<String> addresses(Connection connection, String cluster) throws SQLException {
-        String sql = "SELECT address FROM " + table + " WHERE cluster_name = ? ORDER BY renewed_millis DESC";
-        try (PreparedStatement query = prepare(connection, sql, cluster)) {
-            query.setMaxRows(Seeds.MAX);
-            try (ResultSet rows = query.executeQuery()) {
-                List<String> addresses = new ArrayList<>();
-                while (rows.next()) addresses.add(rows.getString(1));
-                return addresses;
-            }
-        }
+    private void deleteExpired(Connection connection, String cluster, long nowMillis, long uptimeMillis)
+            throws SQLException {
+        String sql = "DELETE FROM " + table + " WHERE expires_millis - renewed_millis <= ?"
+                + " AND ((cluster_name = ? AND expires_millis <= ?) OR expires_millis <= ?)";
+        update(connection, sql, uptimeMillis, cluster, nowMillis, nowMillis - ABANDONED_MILLIS);
     }
 
-    private static int update(Connection connection, String sql, Object... values) throws SQLException {
-        try (PreparedStatement statement = prepare(connection, sql, values)) {
-            return statement.executeUpdate();
-        }
-    }
-
-    private static PreparedStatement prepare(Connection connection, String sql, Object... values) throws SQLException {
-        PreparedStatement statement = connection.prepareStatement(sql);
-        try {
-            statement.setQueryTimeout(QUERY_TIMEOUT_SECONDS);
-            for (int i = 0; i < values.length; i++) statement.setObject(i + 1, values[i]);
-            return statement;
-        } catch (SQLException e) {
-            statement.close();
-            throw e;
-        }
+    private Listing listing(Connection connection, String cluster) throws SQLException {
+        String sql = "SELECT address, is_ready FROM " + table + " WHERE cluster_name = ? ORDER BY renewed_millis DESC";
+        List<Row> rows = query(connection, sql, row -> new Row(row.getString(1), row.getInt(2) == 1), cluster);
+        return new Listing(
+                rows.stream().map(Row::address).toList(),
+                rows.stream().filter(Row::isReady).map(Row::address).toList(),
+                true);
     }
 
     @Override

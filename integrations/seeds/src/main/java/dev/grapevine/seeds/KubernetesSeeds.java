@@ -1,49 +1,43 @@
 package dev.grapevine.seeds;
 
+import static dev.grapevine.seeds.KubernetesApi.Resource.PODS;
+
 import dev.grapevine.SeedProvider;
+import dev.grapevine.core.Address;
 import java.io.IOException;
-import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
 
 /**
- * Finds seeds through the Kubernetes API: the running pods that match a label selector. It needs one permission, {@code
- * list} on {@code pods} in their namespace. It returns the first 100 by name, so that all nodes have seeds in common.
+ * Finds seeds through the Kubernetes API: all pods that match a label selector, have an address, and may still run. It
+ * needs one permission, {@code list} on {@code pods} in their namespace.
  *
- * <p>A pod need not be ready, since it becomes ready by joining. A terminating pod counts until its grace period ends,
- * since it may still hold the only copy of the state. Immutable.
+ * <p>The listing is complete: a pod stays in it until it has succeeded, has failed, or its object is gone. That includes
+ * a pod that is terminating on an unreachable host. A pod counts as ready while its condition {@code Ready} is true, but
+ * not beyond its grace period. Thread-safe.
  */
 public final class KubernetesSeeds implements SeedProvider {
-    private static final Path SERVICE_ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
+    private static final int PODS_PER_PAGE = 200;
+    private static final String MAY_RUN = "status.phase!=Succeeded,status.phase!=Failed";
 
     private final String labelSelector;
     private final String fieldSelector;
-    private final String namespace;
     private final int port;
-    private final boolean hostNetwork;
-    private final URI apiServer;
-    private final @Nullable Path tokenFile;
-    private final @Nullable Path caFile;
+    private final String addressField;
+    private final KubernetesApi api;
 
-    private KubernetesSeeds(Builder builder, Map<String, String> environment, Path serviceAccount) {
-        labelSelector = builder.labelSelector;
-        fieldSelector = builder.fieldSelector;
-        port = builder.port;
-        hostNetwork = builder.hostNetwork;
-        // The pod's credentials go only to the pod's own API server.
-        boolean isInCluster = builder.apiServer == null;
-        apiServer = builder.apiServer == null ? inClusterServer(environment) : builder.apiServer;
-        tokenFile = builder.tokenFile == null && isInCluster ? mounted(serviceAccount, "token") : builder.tokenFile;
-        caFile = builder.caFile == null && isInCluster ? mounted(serviceAccount, "ca.crt") : builder.caFile;
-        namespace = builder.namespace == null ? ownNamespace(serviceAccount) : builder.namespace;
+    private KubernetesSeeds(Builder builder, KubernetesApi api) {
+        this.labelSelector = builder.labelSelector;
+        this.fieldSelector = builder.fieldSelector.isEmpty() ? MAY_RUN : MAY_RUN + "," + builder.fieldSelector;
+        this.port = builder.port;
+        this.addressField = builder.hostNetwork ? "status.hostIP" : "status.podIP";
+        this.api = api;
     }
 
     /** Returns a provider with the defaults of the pod that it runs in; see {@link #builder} and {@link Builder#build}. */
@@ -63,52 +57,51 @@ public final class KubernetesSeeds implements SeedProvider {
         return new Builder(labelSelector);
     }
 
-    private static URI inClusterServer(Map<String, String> environment) {
-        String host = environment.getOrDefault("KUBERNETES_SERVICE_HOST", "");
-        if (host.isEmpty())
-            throw new IllegalArgumentException(
-                    "not in a Kubernetes pod (KUBERNETES_SERVICE_HOST is not set): set the API server");
-        int port = Integer.parseInt(environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443"));
-        return URI.create("https://" + Seeds.hostAndPort(host, port));
-    }
-
-    private static Path mounted(Path serviceAccount, String name) {
-        Path file = serviceAccount.resolve(name);
-        if (!Files.isReadable(file))
-            throw new IllegalArgumentException(
-                    "cannot read " + file + ": set automountServiceAccountToken to true for this pod");
-        return file;
-    }
-
-    private static String ownNamespace(Path serviceAccount) {
-        try {
-            return Files.readString(serviceAccount.resolve("namespace")).strip();
-        } catch (IOException notInAPod) {
-            return "default";
-        }
+    @Override
+    public List<String> seeds(Context node) throws IOException, InterruptedException {
+        return list(node).seeds();
     }
 
     @Override
-    public List<String> seeds(Context node) throws IOException, InterruptedException {
-        String query = "labelSelector=" + encode(labelSelector) + "&fieldSelector="
-                + encode("status.phase=Running" + (fieldSelector.isEmpty() ? "" : "," + fieldSelector))
-                + "&limit=" + Seeds.MAX;
-        List<String> seeds = new ArrayList<>();
-        try (KubernetesApi api = new KubernetesApi(apiServer, tokenFile, caFile)) {
-            String next = "";
-            do {
-                PodList page = api.listPods(namespace, next.isEmpty() ? query : query + "&continue=" + encode(next));
-                for (PodList.Pod pod : page.pods()) {
-                    String ip = hostNetwork ? pod.hostIp() : pod.podIp();
-                    boolean isGone = pod.killedAt() != null && !pod.killedAt().isAfter(Instant.now());
-                    if (!ip.isEmpty() && !isGone && seeds.size() < Seeds.MAX)
-                        seeds.add(
-                                Seeds.hostAndPort(ip, port == 0 ? node.address().port() : port));
-                }
-                next = page.continueToken();
-            } while (!next.isEmpty() && seeds.size() < Seeds.MAX);
-        }
-        return seeds;
+    public Listing list(Context node) throws IOException, InterruptedException {
+        String query = "?labelSelector=" + encode(labelSelector) + "&fieldSelector=" + encode(fieldSelector) + "&limit="
+                + PODS_PER_PAGE;
+        Set<String> seeds = new LinkedHashSet<>();
+        Set<String> ready = new LinkedHashSet<>();
+        String next = "";
+        do { // all pages come from one snapshot
+            KubernetesApi.Response response = api.send("GET", PODS, query + "&continue=" + encode(next), "");
+            KubernetesObject page = response.require("PodList");
+            Instant now = response.date();
+            for (KubernetesObject pod : page.array("items")) {
+                String ip = ipOf(pod, node.address());
+                if (ip.isEmpty()) continue;
+                String seed = Seeds.hostAndPort(ip, port == 0 ? node.address().port() : port);
+                seeds.add(seed);
+                if (isReady(pod, now)) ready.add(seed);
+            }
+            next = page.text("metadata.continue");
+        } while (!next.isEmpty());
+        return new Listing(List.copyOf(seeds), List.copyOf(ready), true);
+    }
+
+    // Of a dual-stack pod, the family that the members advertise: a node recognizes them in the listing by address.
+    private String ipOf(KubernetesObject pod, Address own) {
+        boolean isIpv6 = own.toString().startsWith("[");
+        return pod.array(addressField + "s").stream()
+                .map(entry -> entry.text("ip"))
+                .filter(ip -> ip.contains(":") == isIpv6)
+                .findFirst()
+                .orElse(pod.text(addressField));
+    }
+
+    private static boolean isReady(KubernetesObject pod, Instant now) {
+        Instant killedAt =
+                pod.find("metadata.deletionTimestamp").map(Instant::parse).orElse(Instant.MAX);
+        return now.isBefore(killedAt)
+                && pod.array("status.conditions").stream()
+                        .anyMatch(condition -> condition.text("type").equals("Ready")
+                                && condition.text("status").equals("True"));
     }
 
     private static String encode(String text) {
@@ -117,19 +110,16 @@ public final class KubernetesSeeds implements SeedProvider {
 
     @Override
     public String toString() {
-        return "Kubernetes pods " + labelSelector + " in " + namespace;
+        return "Kubernetes pods " + labelSelector + " in " + api.namespace();
     }
 
     /** Configures a provider. Each method throws {@link IllegalArgumentException} for an invalid value. Not thread-safe. */
     public static final class Builder {
         private final String labelSelector;
+        private final KubernetesAccess access = new KubernetesAccess();
         private String fieldSelector = "";
-        private @Nullable String namespace;
         private int port;
         private boolean hostNetwork;
-        private @Nullable URI apiServer;
-        private @Nullable Path tokenFile;
-        private @Nullable Path caFile;
 
         private Builder(String labelSelector) {
             this.labelSelector = labelSelector;
@@ -137,10 +127,7 @@ public final class KubernetesSeeds implements SeedProvider {
 
         /** Sets the pods' namespace; the default is this pod's, and outside a pod {@code default}. */
         public Builder namespace(String namespace) {
-            if (!namespace.matches("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"))
-                throw new IllegalArgumentException("invalid namespace \"" + namespace
-                        + "\": expected up to 63 lowercase letters, digits and dashes");
-            this.namespace = namespace;
+            access.namespace(namespace);
             return this;
         }
 
@@ -170,29 +157,20 @@ public final class KubernetesSeeds implements SeedProvider {
          * @param url such as {@code https://10.0.0.1:6443}, or {@code http://127.0.0.1:8001} for {@code kubectl proxy}
          */
         public Builder apiServer(String url) {
-            if (!url.matches("https?://[\\w.:\\[\\]-]+(/[\\w./-]*)?")
-                    || URI.create(url).getHost() == null)
-                throw new IllegalArgumentException("invalid API server \"" + url + "\": expected https://HOST:PORT");
-            this.apiServer = URI.create(url);
+            access.apiServer(url);
             return this;
         }
 
         /** Sets the file with the bearer token, which is read for every request; the default is the service account's. */
         public Builder tokenFile(Path file) {
-            this.tokenFile = readable("token file", file);
+            access.tokenFile(file);
             return this;
         }
 
         /** Sets the PEM file with the API server's certificate authorities; the default is the service account's. */
         public Builder caFile(Path file) {
-            this.caFile = readable("CA file", file);
+            access.caFile(file);
             return this;
-        }
-
-        private static Path readable(String setting, Path file) {
-            if (!Files.isRegularFile(Objects.requireNonNull(file, setting)) || !Files.isReadable(file))
-                throw new IllegalArgumentException("cannot read the " + setting + " " + file);
-            return file;
         }
 
         /**
@@ -201,11 +179,11 @@ public final class KubernetesSeeds implements SeedProvider {
          * @throws IllegalArgumentException without an {@link #apiServer}, unless this is a pod with a service account
          */
         public KubernetesSeeds build() {
-            return build(System.getenv(), SERVICE_ACCOUNT);
+            return build(System.getenv(), KubernetesAccess.SERVICE_ACCOUNT);
         }
 
         KubernetesSeeds build(Map<String, String> environment, Path serviceAccount) {
-            return new KubernetesSeeds(this, environment, serviceAccount);
+            return new KubernetesSeeds(this, access.resolve(environment, serviceAccount));
         }
     }
 }

@@ -2,8 +2,6 @@ package dev.grapevine.seeds;
 
 /** What the providers have in common. */
 final class Seeds {
-    /** The most seeds that a provider returns. One live member suffices to join, and more would only load the registry. */
-    static final int MAX = 100;
 
     private Seeds() {}
 

@@ -1,4 +1,7 @@
-/** Implementations of {@link dev.grapevine.SeedProvider}: DNS SRV records, the Kubernetes API, and a database table. */
+/**
+ * Implementations of {@link dev.grapevine.SeedProvider} (DNS SRV records, the Kubernetes API, a database table) and of
+ * {@link dev.grapevine.Arbiter} (Kubernetes Leases, a database table).
+ */
 @NullMarked
 package dev.grapevine.seeds;
 

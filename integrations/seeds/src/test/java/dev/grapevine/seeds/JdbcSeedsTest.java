@@ -3,6 +3,7 @@ package dev.grapevine.seeds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.grapevine.SeedProvider;
 import dev.grapevine.SeedProvider.Context;
 import dev.grapevine.core.Address;
 import java.sql.Connection;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class JdbcSeedsTest {
     private static Context node(String cluster, String name, int port) {
-        return new Context(cluster, name, Address.loopback(port), Duration.ofMinutes(1));
+        return new Context(cluster, name, Address.loopback(port), Duration.ofMinutes(1), false);
     }
 
     @ParameterizedTest
@@ -38,14 +39,21 @@ class JdbcSeedsTest {
             assertThat(seeds.seeds(node("shop", "c", 3))).containsExactlyInAnyOrder("127.0.0.1:2", "127.0.0.1:3");
             assertThat(seeds.seeds(node("mail", "d", 4))).containsExactlyInAnyOrder("127.0.0.1:1", "127.0.0.1:4");
 
-            sql.execute("UPDATE grapevine_seeds SET expires_millis = expires_millis - 180000 WHERE node_name <> 'c'");
-            assertThat(seeds.seeds(node("shop", "c", 3))).containsExactly("127.0.0.1:3");
+            sql.execute("UPDATE grapevine_seeds SET renewed_millis = 0, expires_millis = 180000");
+            assertThat(seeds.seeds(node("shop", "c", 3)))
+                    .as("the database may have been down until a moment ago")
+                    .containsExactlyInAnyOrder("127.0.0.1:2", "127.0.0.1:3");
 
-            assertThat(seeds.seeds(node("mail", "e", 5)))
-                    .as("if all rows have expired, the database may have been down")
-                    .containsExactlyInAnyOrder("127.0.0.1:1", "127.0.0.1:4", "127.0.0.1:5");
-            sql.execute("UPDATE grapevine_seeds SET expires_millis = expires_millis - 3000");
-            assertThat(seeds.seeds(node("mail", "e", 5))).containsExactly("127.0.0.1:5");
+            sql.execute("UPDATE grapevine_seeds SET renewed_millis = expires_millis");
+            assertThat(seeds.seeds(node("shop", "c", 3)))
+                    .as("it has been up for the row's whole lifetime")
+                    .containsExactly("127.0.0.1:3");
+
+            for (int port = 10; port < 130; port++) seeds.seeds(node("large", "n" + port, port));
+            SeedProvider.Listing large =
+                    seeds.list(new Context("large", "ready", Address.loopback(1), Duration.ofMinutes(1), true));
+            assertThat(large.seeds()).hasSize(121);
+            assertThat(large.ready()).containsExactly("127.0.0.1:1");
         }
     }
 
@@ -54,5 +62,17 @@ class JdbcSeedsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> JdbcSeeds.of(new JdbcDataSource(), "t; DROP TABLE orders"))
                 .withMessageContaining("invalid table");
+    }
+
+    @Test
+    void uptimeRestartsAfterAFailureAMissedPollOrAJumpOfTheClock() {
+        Uptime uptime = new Uptime();
+        assertThat(uptime.onAnswer(100, 10)).isZero();
+        assertThat(uptime.onAnswer(111, 10)).isEqualTo(11);
+        uptime.onFailure();
+        assertThat(uptime.onAnswer(112, 10)).isZero();
+        assertThat(uptime.onAnswer(140, 10)).isZero();
+        assertThat(uptime.onAnswer(50, 10)).isZero();
+        assertThat(uptime.onAnswer(60, 10)).isEqualTo(10);
     }
 }

@@ -1,0 +1,112 @@
+package dev.grapevine.seeds;
+
+import static dev.grapevine.seeds.SqlTable.query;
+import static dev.grapevine.seeds.SqlTable.update;
+
+import dev.grapevine.Arbiter;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An arbiter that keeps each record in a row of the application's database. It works with any auto-commit mode and
+ * isolation level, and fails on a read-only replica. The database must not lose a commit, as a failover to an
+ * asynchronous replica can. Clusters with different names can share the table. Thread-safe.
+ *
+ * <p>The table is created if it is missing. Where the application may not do that, run this beforehand:
+ * <pre>{@code
+ * CREATE TABLE grapevine_arbiter (
+ *     record_name VARCHAR(63) NOT NULL, record_value VARCHAR(2000) NOT NULL, value_hash VARCHAR(32) NOT NULL,
+ *     PRIMARY KEY (record_name))
+ * }</pre>
+ */
+public final class JdbcArbiter implements Arbiter {
+    /** The name of the table unless another is given. */
+    public static final String DEFAULT_TABLE = "grapevine_arbiter";
+
+    // Values are compared by hash, since many collations ignore case and trailing spaces.
+    private static final List<String> COLUMNS = List.of(
+            "record_name VARCHAR(63) NOT NULL",
+            "record_value VARCHAR(2000) NOT NULL",
+            "value_hash VARCHAR(32) NOT NULL");
+    private static final String CONSTRAINT_VIOLATED = "23"; // a class of SQLSTATE
+    private static final int MAX_READS = 10;
+
+    private final SqlTable table;
+
+    private JdbcArbiter(DataSource dataSource, String table) {
+        this.table = new SqlTable(dataSource, table, COLUMNS, "record_name", "SELECT, INSERT and UPDATE");
+    }
+
+    /** Returns an arbiter that uses the table {@value #DEFAULT_TABLE}. It borrows one connection during each call. */
+    public static JdbcArbiter of(DataSource dataSource) {
+        return of(dataSource, DEFAULT_TABLE);
+    }
+
+    /**
+     * Like {@link #of(DataSource)}, with another table.
+     *
+     * @param table an unquoted SQL name, optionally with its schema
+     * @throws IllegalArgumentException if it is not one
+     */
+    public static JdbcArbiter of(DataSource dataSource, String table) {
+        return new JdbcArbiter(dataSource, table);
+    }
+
+    @Override
+    public Optional<String> read(String key) throws SQLException {
+        String name = RecordNames.of("", key);
+        String sql = "SELECT record_value FROM " + table + " WHERE record_name = ?";
+        return table.withConnection(connection -> {
+            for (int attempt = 0; attempt < MAX_READS; attempt++) {
+                Optional<String> value = query(connection, sql, row -> row.getString(1), name).stream()
+                        .findAny();
+                if (isCurrent(connection, name, value.map(RecordNames::hash).orElse("none"))) return value;
+            }
+            throw new SQLException(
+                    "queries of " + table + " return outdated rows: use a data source that reads from the primary");
+        });
+    }
+
+    // A replica refuses an UPDATE, and a proxy sends it to the primary. If the value is current, it writes nothing.
+    private boolean isCurrent(Connection connection, String name, String hash) throws SQLException {
+        String sql = "UPDATE " + table + " SET value_hash = value_hash WHERE record_name = ? AND value_hash <> ?";
+        try {
+            return update(connection, sql, name, hash) == 0;
+        } catch (SQLException e) {
+            throw new SQLException(
+                    "cannot confirm a read of " + table
+                            + ", which needs the primary database and the privilege UPDATE: " + e.getMessage(),
+                    e.getSQLState(),
+                    e);
+        }
+    }
+
+    @Override
+    public boolean compareAndSet(String key, @Nullable String expected, String value) throws SQLException {
+        String name = RecordNames.of("", key);
+        if (expected == null) return table.withConnection(connection -> insert(connection, name, value));
+        String sql =
+                "UPDATE " + table + " SET record_value = ?, value_hash = ? WHERE record_name = ? AND value_hash = ?";
+        return table.withConnection(connection ->
+                update(connection, sql, value, RecordNames.hash(value), name, RecordNames.hash(expected)) == 1);
+    }
+
+    private boolean insert(Connection connection, String name, String value) throws SQLException {
+        String sql = "INSERT INTO " + table + " (record_name, record_value, value_hash) VALUES (?, ?, ?)";
+        try {
+            return update(connection, sql, name, value, RecordNames.hash(value)) == 1;
+        } catch (SQLException e) {
+            if (String.valueOf(e.getSQLState()).startsWith(CONSTRAINT_VIOLATED)) return false;
+            throw e;
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "JDBC table " + table;
+    }
+}
