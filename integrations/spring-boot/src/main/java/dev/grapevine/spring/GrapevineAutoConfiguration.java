@@ -21,6 +21,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @ConditionalOnBooleanProperty(name = "grapevine.enabled", matchIfMissing = true)
 @EnableConfigurationProperties({
+    ArbiterProperties.class,
     GrapevineProperties.class,
     RegistrationProperties.class,
     SeedProviderProperties.class,

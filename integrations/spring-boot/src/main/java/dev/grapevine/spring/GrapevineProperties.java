@@ -18,8 +18,8 @@ import org.springframework.util.unit.DataSize;
  * the same name; null stands for the builder's default.
  *
  * @param enabled whether to start a node
- * @param name node name, unique in the cluster. Defaults to the application name, the host name and, without a data
- *     directory, a random suffix
+ * @param name node name, unique in the cluster. Defaults to the application name, the pod or host name and, without a
+ *     data directory, a suffix that stays the same as long as address and port do
  * @param service service name under which the application is registered while it is ready. Defaults to the application
  *     name; empty disables registration
  * @param cluster cluster name; nodes ignore other clusters. Defaults to the application name, and must be set for
@@ -34,7 +34,7 @@ import org.springframework.util.unit.DataSize;
  * @param encryptionMode accept and prefer are the stages of switching encryption on or off, or of moving from a key to TLS
  * @param allowPlaintext whether to allow unencrypted traffic on a non-loopback address
  * @param dataDirectory directory in which the node persists its state
- * @param tags tags of this node, visible to all members
+ * @param tags tags of this node, visible to all members; host and zone default to the variables NODE_NAME and NODE_ZONE
  * @param reapFailedAfter how long a failed member stays in the member list; defaults to three days
  * @param initialSyncTimeout how long readiness waits for the initial sync before it logs what is missing; it then
  *     keeps waiting

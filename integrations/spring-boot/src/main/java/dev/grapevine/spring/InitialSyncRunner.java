@@ -16,6 +16,7 @@ import org.springframework.core.Ordered;
  */
 final class InitialSyncRunner implements ApplicationRunner, Ordered {
     private static final Logger LOG = LoggerFactory.getLogger(InitialSyncRunner.class);
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
 
     private final Grapevine node;
     private final Duration timeout;
@@ -28,15 +29,18 @@ final class InitialSyncRunner implements ApplicationRunner, Ordered {
     }
 
     @Override
-    public void run(ApplicationArguments arguments) {
+    public void run(ApplicationArguments arguments) throws InterruptedException {
         // Giving up would report an empty pod as ready, and a rollout would then stop the pods that have the data.
         while (true) {
             try {
                 node.initialSync(timeout).join();
                 return;
             } catch (CompletionException e) {
+                if (node.isClosed())
+                    throw new IllegalStateException(node.name() + " was closed before its initial sync", e);
                 LOG.warn("{} is not ready: {}", node.name(), String.valueOf(e.getCause()));
-                if (!(e.getCause() instanceof ClusterTimeoutException)) return;
+                // A rejection, as during a name conflict, comes at once.
+                if (!(e.getCause() instanceof ClusterTimeoutException)) Thread.sleep(RETRY_PAUSE);
             }
         }
     }

@@ -2,14 +2,14 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
-import dev.grapevine.runtime.HostName;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -27,11 +27,13 @@ final class NodeFactory {
     private final GrapevineProperties properties;
     private final ApplicationContext context;
     private final Environment environment;
+    private final NodeIdentity identity;
 
     NodeFactory(GrapevineProperties properties, ApplicationContext context) {
         this.properties = properties;
         this.context = context;
         this.environment = context.getEnvironment();
+        this.identity = new NodeIdentity(properties, environment);
     }
 
     /** Returns whether the node must stay alone, because the application runs in a test. */
@@ -57,33 +59,29 @@ final class NodeFactory {
 
     private Grapevine.Builder newBuilder() {
         try {
-            return Grapevine.builder(name());
+            return Grapevine.builder(identity.name());
         } catch (IllegalArgumentException e) {
             throw new InvalidPropertyException("grapevine.name", e);
         }
     }
 
-    private String name() {
-        if (properties.name() != null) return properties.name();
-        String name = environment.getProperty("spring.application.name", "application") + "-"
-                + HostName.find().orElse("host");
-        return properties.dataDirectory() != null
-                ? name // a data directory needs a stable name
-                : name + "-" + UUID.randomUUID().toString().substring(0, 8);
-    }
-
     private void setAddresses(Grapevine.Builder builder) {
-        new SeedProviderFactory(context).create().forEach(builder::seedProvider);
+
         set("bind", properties.bind(), builder::bind);
         set("advertise", properties.advertise(), builder::advertise);
         set("seeds", properties.seeds().toArray(String[]::new), builder::seeds);
-        context.getBeanProvider(SeedProvider.class).orderedStream().forEach(builder::seedProvider);
+        List<SeedProvider> providers = new ArrayList<>(new SeedProviderFactory(context).create());
+        context.getBeanProvider(SeedProvider.class).orderedStream().forEach(providers::add);
+        providers.forEach(builder::seedProvider);
+        new ArbiterFactory(context)
+                .create(providers.size() + properties.seeds().size())
+                .ifPresent(builder::arbiter);
     }
 
     private void setMembership(Grapevine.Builder builder) {
         String application = environment.getProperty("spring.application.name", "default");
         set("cluster", Objects.requireNonNullElse(properties.cluster(), application), builder::cluster);
-        set("tags", properties.tags(), builder::tags);
+        set("tags", identity.tags(), builder::tags);
         set("profile", properties.profile(), builder::profile);
         set("probe-interval", properties.probeInterval(), builder::probeInterval);
         set("suspicion-timeout", properties.suspicionTimeout(), builder::suspicionTimeout);

@@ -8,7 +8,7 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 /**
  * The seed providers of the module {@code grapevine-seeds}. Each is used if one of its properties is set.
  *
- * @param pollInterval the pause between polls in a small cluster; defaults to 10 seconds
+ * @param pollInterval the pause between polls in a small cluster; defaults to 10 seconds, and to 5 for JDBC
  * @param dnsSrv finds seeds in DNS SRV records
  * @param kubernetes finds seeds through the Kubernetes API
  * @param jdbc finds seeds in a table of the application's database
@@ -30,7 +30,7 @@ public record SeedProviderProperties(
     public record DnsSrv(@Nullable String name, @Nullable String nameServer) {}
 
     /**
-     * The running pods that match a selector.
+     * The pods that match a selector.
      *
      * @param labelSelector selects the pods, such as app=orders
      * @param fieldSelector narrows the pods further

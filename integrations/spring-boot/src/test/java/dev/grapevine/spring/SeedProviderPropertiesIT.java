@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.RingOptions;
+import dev.grapevine.seeds.JdbcArbiter;
 import dev.grapevine.seeds.JdbcSeeds;
+import java.time.Duration;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
@@ -51,5 +54,21 @@ class SeedProviderPropertiesIT {
                 .withClassLoader(new FilteredClassLoader("dev.grapevine.seeds"))
                 .withPropertyValues("grapevine.seed-provider.dns-srv.name=_gossip._tcp.example.org")
                 .run(context -> assertThat(context).getFailure().hasMessageContaining("grapevine-seeds"));
+    }
+
+    @Test
+    void aRingKeepsItsRecordInTheApplicationsDatabase() {
+        JdbcDataSource database = new JdbcDataSource();
+        database.setURL("jdbc:h2:mem:arbiter;DB_CLOSE_DELAY=-1");
+        application
+                .withBean(DataSource.class, () -> database)
+                .withPropertyValues("grapevine.arbiter.jdbc.enabled=true")
+                .run(context -> {
+                    context.getBean(Grapevine.class).ring("jobs", RingOptions.exclusive(3));
+                    await().atMost(Duration.ofMinutes(1))
+                            .until(() -> JdbcArbiter.of(database)
+                                    .read("default/jobs")
+                                    .isPresent());
+                });
     }
 }
