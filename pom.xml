@@ -93,7 +93,6 @@
     <progressbar.version>0.10.2</progressbar.version>
     <archunit.version>1.4.2</archunit.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <kubernetes-client.version>27.0.1</kubernetes-client.version>
     <jedis.version>8.0.2</jedis.version>
     <lettuce.version>7.8.0.RELEASE</lettuce.version>
     <jib.version>3.5.2</jib.version>

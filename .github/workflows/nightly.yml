@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - id: list
-        run: echo "names=$(scripts/long-runs --list | grep '^nightly-' | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(scripts/long-runs --list | grep -E '^nightly-|^seeds$' | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
 
   run:
     needs: parts
@@ -33,6 +33,8 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - if: matrix.part == 'seeds'
+        uses: mamba-org/setup-micromamba@v2
       - run: scripts/long-runs ${{ matrix.part }}
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v5 # a failure names its seed, which the next night does not repeat
@@ -40,4 +42,4 @@ jobs:
           name: ${{ matrix.part }}
           path: |
             target/long-runs/
-            **/target/surefire-reports/
+            **/target/*-reports/

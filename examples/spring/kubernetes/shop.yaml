@@ -1,17 +1,21 @@
 # The shop of examples/spring on Kubernetes 1.30 or newer. See docs/how-to/kubernetes.md
 apiVersion: v1
-kind: Service
-metadata:
-  name: shop-members # the seed of all pods of both services
-  labels: {app: shop}
-spec:
-  clusterIP: None # headless: the name resolves to all pods
-  publishNotReadyAddresses: true # a pod becomes ready only after it has found the others
-  ipFamilyPolicy: PreferDualStack # IPv4, IPv6 or both, whichever the cluster has
-  selector: {app: shop}
-  ports:
-    - {name: gossip-udp, port: 7946, protocol: UDP}
-    - {name: gossip-tcp, port: 7946, protocol: TCP, appProtocol: tcp} # so that a service mesh does not guess
+kind: ServiceAccount
+metadata: {name: shop}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: shop}
+rules:
+  - {apiGroups: [""], resources: [pods], verbs: [list]} # the seeds
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, patch]} # the arbiter
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: shop}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: shop}
+subjects:
+  - {kind: ServiceAccount, name: shop}
 ---
 apiVersion: v1
 kind: Service
@@ -47,6 +51,7 @@ spec:
     metadata:
       labels: {app: shop, service: storefront}
     spec:
+      serviceAccountName: shop
       terminationGracePeriodSeconds: 60 # preStop, draining and the graceful leave
       securityContext:
         runAsNonRoot: true
@@ -57,12 +62,13 @@ spec:
           image: registry.example.org/shop:1
           args: [storefront]
           env:
-            - name: POD_NAMESPACE
-              valueFrom:
-                fieldRef: {fieldPath: metadata.namespace}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: NODE_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: GRAPEVINE_CLUSTER, value: "shop.$(POD_NAMESPACE)"} # staging never merges with production
             - {name: GRAPEVINE_BIND, value: "[::]:7946"} # all address families of the pod, also if that is only IPv4
-            - {name: GRAPEVINE_SEEDS, value: shop-members}
+            - {name: GRAPEVINE_SEEDPROVIDER_KUBERNETES_LABELSELECTOR, value: app=shop}
             - name: GRAPEVINE_ENCRYPTION_KEY
               valueFrom:
                 secretKeyRef: {name: shop, key: grapevine-key}
@@ -118,6 +124,7 @@ spec:
     metadata:
       labels: {app: shop, service: orders}
     spec:
+      serviceAccountName: shop
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -128,12 +135,13 @@ spec:
           image: registry.example.org/shop:1
           args: [orders]
           env:
-            - name: POD_NAMESPACE
-              valueFrom:
-                fieldRef: {fieldPath: metadata.namespace}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: NODE_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: GRAPEVINE_CLUSTER, value: "shop.$(POD_NAMESPACE)"}
             - {name: GRAPEVINE_BIND, value: "[::]:7946"}
-            - {name: GRAPEVINE_SEEDS, value: shop-members}
+            - {name: GRAPEVINE_SEEDPROVIDER_KUBERNETES_LABELSELECTOR, value: app=shop}
             - name: GRAPEVINE_ENCRYPTION_KEY
               valueFrom:
                 secretKeyRef: {name: shop, key: grapevine-key}

@@ -46,6 +46,10 @@ final class ChildProcess implements AutoCloseable {
         }
     }
 
+    static void signal(String name, long pid) throws IOException, InterruptedException {
+        run(0, new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid));
+    }
+
     ProcessHandle handle() {
         return process.toHandle();
     }

@@ -6,11 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider.Context;
+import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.core.Address;
 import dev.grapevine.seeds.DnsSrvSeeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The SRV provider against CoreDNS, which is also the name server of Kubernetes. */
 @Tag("long")
 class DnsSrvSeedsIT {
-    private static final Context NODE = new Context("shop", "a", Address.loopback(1), Duration.ofSeconds(10));
+    private static final Context NODE = new Context("shop", "a", Address.loopback(1), Duration.ofSeconds(10), false);
 
     @Test
     void nodesAndAgentsJoinThroughSrvRecords(@TempDir Path folder) throws Exception {
@@ -63,8 +65,9 @@ class DnsSrvSeedsIT {
                         .hasSize(100)
                         .startsWith("127.0.0.1:1");
                 for (String empty : new String[] {"_none._tcp.shop.test.", "_unknown._tcp.shop.test."})
-                    assertThat(DnsSrvSeeds.of(empty).withNameServer(server).seeds(NODE))
-                            .isEmpty();
+                    assertThat(DnsSrvSeeds.of(empty).withNameServer(server).list(NODE))
+                            .as(empty)
+                            .isEqualTo(new Listing(List.of(), List.of(), false));
                 assertThatIOException()
                         .as("a refusal is not an empty list")
                         .isThrownBy(() -> DnsSrvSeeds.of("other.test.")

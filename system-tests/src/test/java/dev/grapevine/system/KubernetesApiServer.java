@@ -20,8 +20,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import tools.jackson.databind.json.JsonMapper;
 
 /** A real kube-apiserver with etcd, TLS and RBAC. It has no kubelet, so tests write the status of pods themselves. */
 final class KubernetesApiServer implements AutoCloseable {
@@ -59,6 +61,7 @@ final class KubernetesApiServer implements AutoCloseable {
                             "--secure-port=" + port,
                             "--service-cluster-ip-range=10.96.0.0/24",
                             "--authorization-mode=RBAC",
+                            "--feature-gates=PodTopologyLabelsAdmission=true",
                             "--token-auth-file=users",
                             "--disable-admission-plugins=ServiceAccount",
                             "--service-account-issuer=https://kubernetes.default.svc",
@@ -114,6 +117,41 @@ final class KubernetesApiServer implements AutoCloseable {
                 HttpResponse.BodyHandlers.ofString());
         assertThat(response.statusCode()).as(response.body()).isBetween(200, 299);
         return response.body();
+    }
+
+    /** Creates the objects of a manifest, and fails on a field that is unknown or duplicated. */
+    void create(String namespace, String manifest) throws IOException, InterruptedException {
+        for (String object : manifest.split("---\n", -1)) {
+            String version = object.replaceFirst("(?sm).*^apiVersion: (\\S+).*", "$1");
+            String kind = object.replaceFirst("(?sm).*^kind: (\\S+).*", "$1").toLowerCase(Locale.ROOT);
+            String group = version.contains("/") ? "/apis/" : "/api/";
+            send(
+                    "POST",
+                    group + version + "/namespaces/" + namespace + "/" + kind + "s?fieldValidation=Strict",
+                    object);
+        }
+    }
+
+    /** Returns a file with a new token of the service account. */
+    Path tokenOf(String namespace, String account) throws IOException, InterruptedException {
+        String response =
+                send("POST", "/api/v1/namespaces/" + namespace + "/serviceaccounts/" + account + "/token", "spec: {}");
+        return Files.writeString(
+                Files.createTempFile(folder, account, ""),
+                JsonMapper.shared().readTree(response).at("/status/token").asString());
+    }
+
+    /** Returns the client ports of the open connections. */
+    List<String> connections() throws IOException, InterruptedException {
+        return ChildProcess.run(0, new ProcessBuilder("ss", "-Htn", "dport", "=", ":" + port))
+                .lines()
+                .map(line -> line.split("\\s+", -1)[3])
+                .toList();
+    }
+
+    /** Sends {@code STOP} or {@code CONT} to etcd. */
+    void signalEtcd(String signal) throws IOException, InterruptedException {
+        ChildProcess.signal(signal, processes.getFirst().handle().pid());
     }
 
     @Override
