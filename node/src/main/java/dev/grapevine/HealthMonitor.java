@@ -133,6 +133,7 @@ final class HealthMonitor {
         StateEvent.SetAside dropped = setAside;
         if (dropped != null && nowNanos - dropped.atNanos() < SET_ASIDE_REPORT_NANOS)
             reasons.add(HealthReasons.setAside(dropped));
+        reasons.addAll(HealthReasons.of(machine.state().quotas()));
         String name = unresolvedName.get();
         if (name != null) reasons.add(HealthReasons.unresolved(name));
         List<PathStatus> paths = degradedPaths;

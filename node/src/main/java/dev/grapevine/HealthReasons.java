@@ -5,6 +5,7 @@ import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.membership.Member;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.store.WriteAheadLog;
+import dev.grapevine.state.Quotas;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Words the reasons of a {@link NodeHealth}, each with its remedy. */
 final class HealthReasons {
@@ -62,6 +64,23 @@ final class HealthReasons {
                         + event.missedWriters()
                         + " writers came and went: nothing is to be done, unless it had writes that reached no other member; a data directory keeps them in entries/"
                         + WriteAheadLog.SET_ASIDE);
+    }
+
+    static List<Reason> of(Quotas quotas) {
+        List<Reason> reasons = new ArrayList<>();
+        if (quotas.hasOverflowed())
+            reasons.add(
+                    of(
+                            Kind.STATE_OVERFLOW,
+                            "replicated state does not fit this node's heap, so the node lacks part of it: raise the heap, or delete data"));
+        List<String> full = quotas.describeFull();
+        if (!full.isEmpty())
+            reasons.add(of(
+                    Kind.COLLECTION_FULL,
+                    full.stream().limit(MAX_NAMES).collect(Collectors.joining("; "))
+                            + (full.size() > MAX_NAMES ? "; and " + (full.size() - MAX_NAMES) + " more" : "")
+                            + ": delete data or let it expire, or raise the quota or the heap"));
+        return reasons;
     }
 
     static Reason unresolved(String name) {

@@ -35,6 +35,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness) {
         NOT_JOINED,
         /** The node was in a cluster, and no member responds any more. */
         ISOLATED,
+        /** The replicated state does not fit this node's heap, so the node lacks part of it. */
+        STATE_OVERFLOW,
         /** The {@link NodeHealth#staleness} exceeds five probe intervals and five seconds. */
         STATE_LAGGING,
         /** A ring that this node takes part in gives it no keys: it is starting, or has lost its quorum. */
@@ -43,6 +45,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness) {
         ARBITER_FAILING,
         /** In the last ten minutes the node has dropped replicated state that was older than the history of its peers. */
         STATE_SET_ASIDE,
+        /** A collection is at its {@linkplain ReplicatedState#setQuota quota}, and rejects writes that would make it larger. */
+        COLLECTION_FULL,
         /** The node's own TLS settings refuse its certificate, for example because it has expired. */
         CERTIFICATE_INVALID,
         /** The node's certificate has less than a fifth of its lifetime left, and less than 30 days. */

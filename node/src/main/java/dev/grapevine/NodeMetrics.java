@@ -24,6 +24,8 @@ final class NodeMetrics {
         metrics.put("rumors_delivered", rumors.deliveries());
         metrics.put("rumor_payloads_in", rumors.payloads());
         metrics.put("state_keys", (long) machine.state().store().size());
+        metrics.put("state_used_bytes", machine.state().quotas().usedBytes());
+        metrics.put("state_limit_bytes", machine.state().quotas().limitBytes());
         machine.sentBytes().forEach((protocol, bytes) -> metrics.put("sent_bytes_" + protocol, bytes));
         collectTopics(machine.topics().metrics(), metrics);
         for (Reason reason : Reason.values())

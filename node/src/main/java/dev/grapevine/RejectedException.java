@@ -4,6 +4,7 @@ import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.runtime.Driver;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The node rejected an operation; {@link #reason} says why. */
@@ -11,6 +12,7 @@ public final class RejectedException extends GrapevineException {
     private static final long serialVersionUID = 2;
 
     private final RejectionReason reason;
+    private final @Nullable String collection;
 
     /** Creates the exception, with a message for people. */
     public RejectedException(RejectionReason reason, String message) {
@@ -18,7 +20,12 @@ public final class RejectedException extends GrapevineException {
     }
 
     RejectedException(RejectionReason reason, String message, @Nullable Throwable cause) {
+        this(reason, message, cause, null);
+    }
+
+    RejectedException(RejectionReason reason, String message, @Nullable Throwable cause, @Nullable String collection) {
         super(message, cause);
+        this.collection = collection;
         this.reason = Objects.requireNonNull(reason, "reason must not be null");
     }
 
@@ -29,6 +36,14 @@ public final class RejectedException extends GrapevineException {
     /** Returns why the operation was rejected. */
     public RejectionReason reason() {
         return reason;
+    }
+
+    /**
+     * Returns the name of the collection that rejected a write, or the member's name for node state. It is present whenever a
+     * {@linkplain ReplicatedState#setQuota quota} is the cause.
+     */
+    public Optional<String> collection() {
+        return Optional.ofNullable(collection);
     }
 
     /** Returns whether the {@link #reason} is {@linkplain RejectionReason#isRetryable retryable}. */

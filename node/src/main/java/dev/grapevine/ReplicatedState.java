@@ -1,6 +1,8 @@
 package dev.grapevine;
 
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.StateCommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +63,7 @@ public final class ReplicatedState {
                 replica,
                 prefix,
                 new CheckedCodec<>(codec, "node state", replica.owner(), failures),
-                ServiceRegistry::ownsKey);
+                key -> ServiceRegistry.ownsKey(key) || key.equals(Namespaces.SIZE_LIMIT));
     }
 
     /** Returns the last-writer-wins map with this name. */
@@ -82,6 +84,24 @@ public final class ReplicatedState {
     /** Returns the observed-remove set with this name. */
     public <E> ORSet<E> set(String name, Codec<E> codec) {
         return new ORSet<>(replica, name, new CheckedCodec<>(codec, "set", name, failures));
+    }
+
+    /**
+     * Sets the quota of each collection with this name. A write that would exceed it fails as {@code LIMIT_EXCEEDED}, with the
+     * {@linkplain RejectedException#collection collection}; a delete never does. Each member checks its own writes against the
+     * whole collection as it knows it, so set the quota on every writer, after each start.
+     *
+     * <p>Without a quota, a collection may take four times the space that is still free: at most 80 % of the {@linkplain
+     * ReplicationStatus#limitBytes limit}, so that a full one leaves room for the others.
+     *
+     * @param bytes as {@link ReplicationStatus#usedBytes(String)} counts them, {@code > 0}
+     * @return completes when the quota applies
+     * @throws IllegalArgumentException if {@code bytes} is not positive, or no collection can have that name
+     */
+    public CompletableFuture<Void> setQuota(String collection, long bytes) {
+        return replica.driver()
+                .command(new StateCommand.SetQuota(collection, bytes))
+                .thenAccept(done -> {});
     }
 
     /** Returns the convergence and size of this node's replica. */

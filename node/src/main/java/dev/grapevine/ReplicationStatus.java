@@ -53,6 +53,27 @@ public final class ReplicationStatus {
         return replica.size();
     }
 
+    /** Returns about how much memory all collections and node state take, without services and other control data. */
+    public long usedBytes() {
+        return replica.machine().quotas().usedBytes();
+    }
+
+    /**
+     * Returns about how much memory the collections with this name take: for each value its size, the length of its key and 128
+     * bytes, and 160 more if it expires. A write counts once it is applied, shortly after its future completes.
+     */
+    public long usedBytes(String collection) {
+        return replica.machine().quotas().usedBytes(collection);
+    }
+
+    /**
+     * Returns the limit of {@link #usedBytes()}: a quarter of the smallest heap among the members, between 16 and 256 MiB. A
+     * member with a smaller heap than this node counts once a sixteenth of its limit is used.
+     */
+    public long limitBytes() {
+        return replica.machine().quotas().limitBytes();
+    }
+
     /** Returns the number of tombstones kept because some member may not have seen them yet. */
     public int tombstones() {
         return replica.driver().read(replica.store()::tombstones);

@@ -7,6 +7,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.Entry;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateEvent.Changed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -54,9 +55,9 @@ public final class ServiceRegistry {
     /** How long the services of a previous process stay registered. */
     private static final long RESTART_GRACE_NANOS = 60_000_000_000L;
 
-    private static final String PREFIX = "service/";
+    private static final String PREFIX = Namespaces.SERVICE_PREFIX;
 
-    private static final String NODE_CHECKS = "node-checks";
+    private static final String NODE_CHECKS = Namespaces.NODE_CHECKS;
 
     private static final Check UNCONFIRMED = new Check(
             "_restart", "Restart", Health.CRITICAL, "the node has restarted and not registered this service again");

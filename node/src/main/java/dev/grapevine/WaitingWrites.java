@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.LocalWrite;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.WriteOutcome;
 import java.util.ArrayList;
@@ -46,22 +47,27 @@ final class WaitingWrites {
     void complete(@Nullable Object outcome, @Nullable Throwable error) {
         for (int i = 0; i < results.size(); i++) {
             CompletableFuture<WriteResult> result = results.get(i);
+            StateCommand.Update update = updates.get(i);
             WriteOutcome own = outcome instanceof WriteOutcome.All(List<WriteOutcome> all) ? all.get(i) : null;
             // A dependent stage may block, even on a later write of the same batch.
             boolean mayBlock = results.size() > 1 && result.getNumberOfDependents() > 0;
-            if (mayBlock) driver.executor().execute(() -> complete(result, own, error));
-            else complete(result, own, error);
+            if (mayBlock) driver.executor().execute(() -> complete(update, result, own, error));
+            else complete(update, result, own, error);
         }
     }
 
     private void complete(
-            CompletableFuture<WriteResult> result, @Nullable WriteOutcome outcome, @Nullable Throwable error) {
+            StateCommand.Update update,
+            CompletableFuture<WriteResult> result,
+            @Nullable WriteOutcome outcome,
+            @Nullable Throwable error) {
         switch (outcome) {
             case LocalWrite write ->
                 result.complete(
                         new WriteResult(write.key(), CompletableFuture.completedFuture(List.of(write)), driver));
             case WriteOutcome.Rejected(RejectionReason reason, String message) ->
-                result.completeExceptionally(new RejectedException(reason, message));
+                result.completeExceptionally(
+                        new RejectedException(reason, message, null, Namespaces.collectionOf(update.key())));
             case null -> result.completeExceptionally(error);
         }
     }

@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateCommand.Update;
 import dev.grapevine.state.StateKey;
@@ -17,19 +18,32 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A write to a CRDT needs no agreement. So within the machine's {@linkplain StateReplica#writeCredit credit} it is
  * <em>accepted</em>: its future is complete at once, and reads find it here until it is applied. Any other write waits for
- * the machine, which may delay or reject it.
+ * the machine, which may delay or reject it. Control data waits in a queue of its own.
  */
 final class WriteBuffer {
+    /** The writes that wait for the machine. */
+    private static final class Queue {
+        volatile long bytes;
+
+        @Nullable
+        WaitingWrites open; // not taken yet
+
+        void add(long more) {
+            long sum = bytes + more; // under the lock of the buffer
+            bytes = sum;
+        }
+    }
+
     private final Driver driver;
     private final StateReplica machine;
     private final ThreadLocal<Boolean> hasWaitingWrites = ThreadLocal.withInitial(() -> false);
 
     // Written under this lock, as are the batches until they are taken.
     private volatile List<AcceptedWrites> unapplied = List.of(); // oldest first
-    private volatile long waitingBytes;
+    private final Queue data = new Queue();
+    private final Queue control = new Queue();
     private long acceptedBytes;
     private @Nullable AcceptedWrites accepting;
-    private @Nullable WaitingWrites waiting; // not taken yet
     private boolean isClosing;
 
     WriteBuffer(Driver driver, StateReplica machine) {
@@ -44,7 +58,7 @@ final class WriteBuffer {
         AcceptedWrites batch;
         synchronized (this) {
             batch = accept(key, update, nowNanos);
-            if (batch == null) return enqueue(update);
+            if (batch == null) return enqueue(Namespaces.isControl(key) ? control : data, update);
         }
         WriteResult result = new WriteResult(key, batch.lastWrites, driver);
         return driver.acknowledge(result);
@@ -53,8 +67,12 @@ final class WriteBuffer {
     private @Nullable AcceptedWrites accept(StateKey key, Update update, long nowNanos) {
         // A write with a causal context replaces only some values, and may exceed the limit of siblings.
         boolean isBlind = !(update instanceof StateCommand.Write write && write.context() != null);
-        if (!isBlind || waiting != null || isClosing || driver.closed().isDone()) return null;
-        long room = machine.writeCredit() - acceptedBytes - waitingBytes;
+        if (!isBlind
+                || data.open != null
+                || control.open != null
+                || isClosing
+                || driver.closed().isDone()) return null;
+        long room = machine.writeCredit(key) - acceptedBytes - data.bytes - control.bytes;
         if (accepting != null && add(accepting, key, update, nowNanos, room)) return accepting;
         AcceptedWrites batch = new AcceptedWrites();
         if (!add(batch, key, update, nowNanos, room)) return null;
@@ -91,29 +109,29 @@ final class WriteBuffer {
         batch.onApplied(outcome);
     }
 
-    private synchronized CompletableFuture<WriteResult> enqueue(Update update) {
-        if (waitingBytes + acceptedBytes >= machine.settings().writeQueueBytes())
+    private synchronized CompletableFuture<WriteResult> enqueue(Queue queue, Update update) {
+        if (queue.bytes + acceptedBytes >= machine.settings().writeQueueBytes())
             return driver.failed(new RejectedException(
                     RejectionReason.OVERLOADED, machine.settings().writeQueueFullMessage()));
         accepting = null; // later writes must not overtake this one
         hasWaitingWrites.set(true);
-        waitingBytes += update.queuedBytes();
-        if (waiting != null && waiting.hasRoomFor(update)) return waiting.add(update);
+        queue.add(update.queuedBytes());
+        if (queue.open != null && queue.open.hasRoomFor(update)) return queue.open.add(update);
         WaitingWrites batch = new WaitingWrites(driver);
-        waiting = batch;
+        queue.open = batch;
         CompletableFuture<WriteResult> result = batch.add(update);
-        driver.commandLazily(() -> take(batch)).whenComplete((outcome, error) -> {
+        driver.commandLazily(() -> take(queue, batch)).whenComplete((outcome, error) -> {
             synchronized (this) {
-                take(batch); // a closed driver has not
-                waitingBytes -= batch.bytes();
+                take(queue, batch); // a closed driver has not
+                queue.add(-batch.bytes());
             }
             batch.complete(outcome, error);
         });
         return result;
     }
 
-    private synchronized StateCommand take(WaitingWrites batch) {
-        if (batch.equals(waiting)) waiting = null;
+    private synchronized StateCommand take(Queue queue, WaitingWrites batch) {
+        if (batch.equals(queue.open)) queue.open = null;
         return batch.command();
     }
 
@@ -126,7 +144,7 @@ final class WriteBuffer {
 
     /** Lets the event loop take the calling thread's waiting writes, so that it can read them without having waited for them. */
     void awaitOwnWrites() {
-        if (waitingBytes == 0 || !hasWaitingWrites.get()) return;
+        if (data.bytes + control.bytes == 0 || !hasWaitingWrites.get()) return;
         hasWaitingWrites.set(false);
         driver.read(() -> true);
     }

@@ -98,7 +98,7 @@ public final class WriteResult {
     public String toString() {
         if (key == null) return "no write";
 
-        String collection = key.isShared() ? key.namespace().substring(1) : key.owner(); // without the type prefix
+        String collection = Namespaces.collectionOf(key);
         return Namespaces.isCounter(key.namespace()) ? collection : collection + "/" + key.name();
     }
 }

@@ -22,8 +22,8 @@ final class DeltaExchange {
     private final DeltaPuller puller;
     private final PullResponder pulls;
     private final StateStore store;
+    private final SizeLimit limit;
     private long truncatedNanos = Long.MIN_VALUE / 2; // when the last truncated delta arrived
-    private boolean overCapacity;
 
     DeltaExchange(
             ReplicaContext context,
@@ -32,7 +32,9 @@ final class DeltaExchange {
             VersionRefuter refuter,
             FullReconciliation reconciliation,
             DeltaPuller puller,
-            PullResponder pulls) {
+            PullResponder pulls,
+            SizeLimit limit) {
+        this.limit = limit;
         this.context = context;
         this.outbox = outbox;
         this.rounds = rounds;
@@ -86,13 +88,7 @@ final class DeltaExchange {
     // ---- receiving ----
 
     void onDelta(Address from, Delta delta) {
-        long limit = context.settings.maxBytes();
-        if (store.valueBytes() > 2 * limit) {
-            if (!overCapacity) context.publish(new StateEvent.CapacityExceeded(store.valueBytes(), limit));
-            overCapacity = true;
-            return;
-        }
-        overCapacity = false;
+
         outbox.chargeGossip(delta.relayedBytes());
         boolean advanced = false;
         boolean missedTombstones = false;
@@ -106,6 +102,10 @@ final class DeltaExchange {
             }
             if (!context.members.accepts(origin)) {
                 rounds.ignoreNonMember(origin);
+                continue;
+            }
+            if (!limit.admits(segment)) {
+                reconciliation.start(from); // it brings the deletes that follow in the log
                 continue;
             }
             OriginLog log = store.logs.of(context.members.withSharedName(origin));

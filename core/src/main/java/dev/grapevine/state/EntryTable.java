@@ -34,6 +34,8 @@ final class EntryTable {
     private final class Partition extends RowTable<byte[], Object> {
         final String owner;
         final String namespace;
+        volatile long dataBytes; // see StateUsage
+        volatile long controlBytes;
 
         Partition(String owner, String namespace) {
             this.owner = owner;
@@ -125,7 +127,22 @@ final class EntryTable {
         });
     }
 
+    /** Returns what {@link #addBytes} has summed for the partition of this key. */
+    long bytes(StateKey key, boolean isControl) {
+        Partition partition = partitions.get(partitionHash(key), key);
+        return partition == null ? 0 : isControl ? partition.controlBytes : partition.dataBytes;
+    }
+
     // ---- the writer ----
+
+    /** Adds to one of the two sizes of a row's partition, and returns the sum. */
+    long addBytes(long rowId, boolean isControl, long bytes) {
+        Partition partition = partition(rowId);
+        long sum = bytes + (isControl ? partition.controlBytes : partition.dataBytes);
+        if (isControl) partition.controlBytes = sum;
+        else partition.dataBytes = sum;
+        return sum;
+    }
 
     /** Returns whether no key has a row. */
     boolean isEmpty() {

@@ -51,6 +51,7 @@ final class FullReconciliation {
                 new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
         int exchange;
         int receivedCount;
+        boolean isPartial; // there was no memory for some entries
         long pulledNanos;
         long deadlineNanos = Long.MAX_VALUE; // set once the differences are known
 
@@ -89,6 +90,7 @@ final class FullReconciliation {
     private final Outbox outbox;
     private final GossipRounds rounds;
     private final StateStore store;
+    private final SizeLimit limit;
     private final long timeoutNanos;
     private final IdMap ids;
     private final Reconciler reconciler;
@@ -98,7 +100,8 @@ final class FullReconciliation {
     private long notBeforeNanos = Long.MIN_VALUE;
     private int backoffShift;
 
-    FullReconciliation(ReplicaContext context, Outbox outbox, GossipRounds rounds) {
+    FullReconciliation(ReplicaContext context, Outbox outbox, GossipRounds rounds, SizeLimit limit) {
+        this.limit = limit;
         this.context = context;
         this.outbox = outbox;
         this.rounds = rounds;
@@ -190,6 +193,12 @@ final class FullReconciliation {
         session.deadlineNanos = fetchDeadlineNanos();
         isMerging = true;
         for (KeyedEntry item : entries.items()) {
+            if (isAccepted(item.key(), item.entry()) && !limit.admits(item.key(), item.entry())) {
+                session.isPartial = true;
+                // The peer has not deleted it, so it stays as it is.
+                if (!store.entryOf(item.key()).isAbsent()) session.received.put(item.key(), store.entryOf(item.key()));
+                continue;
+            }
             boolean isNew = store.entryOf(item.key()).equals(Entry.ABSENT) && !session.localOnly.contains(item.key());
             boolean isMerged = isAccepted(item.key(), item.entry());
             if (isMerged) store.merge(item.key(), item.entry());
@@ -251,6 +260,11 @@ final class FullReconciliation {
         for (StateKey key : session.localOnly)
             if (!session.received.containsKey(key) && !isOwnNodeState(key))
                 store.reconcile(key, Entry.ABSENT, peerCompleted);
+        if (session.isPartial) {
+            endSession(true);
+            return;
+        }
+        limit.onReconciled();
         boolean hadGap = mayHaveGap();
         // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
         store.finishReconciliation(

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.wire.Wire;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -10,7 +11,58 @@ import java.util.function.BiConsumer;
  * never collide.
  */
 public final class Namespaces {
+    /** What the keys of service registrations in node state begin with. */
+    public static final String SERVICE_PREFIX = "service/";
+
+    /** The key of a node's own checks in its node state. */
+    public static final String NODE_CHECKS = "node-checks";
+
+    /** The key in node state under which a member announces its size limit. */
+    public static final String SIZE_LIMIT = "grapevine/state-limit";
+
+    /** The letters of all types. */
+    static final String TYPES = "mlcs";
+
     private Namespaces() {}
+
+    /**
+     * Returns whether a key is control data, which has a budget of its own: services, and the collections and keys of node
+     * state whose names begin with {@code grapevine/} or {@code grapevine.}.
+     */
+    public static boolean isControl(StateKey key) {
+        if (key.isShared()) return isReserved(key.namespace(), 1);
+        String name = key.name();
+        return name.startsWith(SERVICE_PREFIX) || name.equals(NODE_CHECKS) || isReserved(name, 0);
+    }
+
+    private static boolean isReserved(String name, int from) {
+        return name.startsWith("grapevine/", from) || name.startsWith("grapevine.", from);
+    }
+
+    /** Returns the name of a key's collection without its type, or the owner of node state. */
+    public static String collectionOf(StateKey key) {
+        return key.isShared() ? key.namespace().substring(1) : key.owner();
+    }
+
+    /** Names a key's collection for people, such as {@code map "orders"}. */
+    static String describeCollection(StateKey key) {
+        String type = key.isShared() ? typeOf(key) : isControl(key) ? "the control data of" : "the node state of";
+        return type + " \"" + collectionOf(key) + "\"";
+    }
+
+    /** Names the type of a shared key's collection for people. */
+    static String typeOf(StateKey key) {
+        return isCounter(key.namespace()) ? "counter" : isSet(key) ? "set" : "map";
+    }
+
+    /** Returns the namespaces of all types for one name. */
+    static List<String> ofAllTypes(String name) {
+        return TYPES.chars().mapToObj(type -> (char) type + check(name)).toList();
+    }
+
+    static boolean isSet(StateKey key) {
+        return key.namespace().startsWith("s");
+    }
 
     /** Returns the namespace of a multi-value map, which keeps concurrent values as siblings. */
     public static String multiValueMap(String name) {

@@ -18,7 +18,12 @@ public sealed interface StateCommand extends Command {
         void check();
 
         /** Returns whether it changes a shared entry and not node state. */
-        boolean isShared();
+        default boolean isShared() {
+            return key().isShared();
+        }
+
+        /** Returns the key that it changes, or one that stands for its counter. */
+        StateKey key();
 
         /** Returns about how much memory it takes while it waits, with its key and the caller's future. */
         default long queuedBytes() {
@@ -81,11 +86,6 @@ public sealed interface StateCommand extends Command {
         }
 
         @Override
-        public boolean isShared() {
-            return key.isShared();
-        }
-
-        @Override
         public void check() {
             if (!Wire.isValidUnicode(key.name()) || !Wire.isValidUnicode(key.namespace()))
                 throw new IllegalArgumentException("key or collection name has an unpaired surrogate: " + key.name());
@@ -106,8 +106,8 @@ public sealed interface StateCommand extends Command {
         }
 
         @Override
-        public boolean isShared() {
-            return true;
+        public StateKey key() {
+            return StateKey.shared(Namespaces.counter(counter), "");
         }
     }
 
@@ -146,4 +146,13 @@ public sealed interface StateCommand extends Command {
 
     /** Publishes {@link StateEvent.ConvergenceChanged} events for the next minute. Completes with {@code true}. */
     record TrackConvergence() implements StateCommand {}
+
+    /** Sets the {@linkplain Quotas quota} of the collections with this name, for this node's writes. Completes with {@code true}. */
+    record SetQuota(String collection, long bytes) implements StateCommand {
+        public SetQuota {
+            Namespaces.ofAllTypes(collection); // validates it
+            if (bytes <= 0)
+                throw new IllegalArgumentException("the quota of " + collection + " must be positive: " + bytes);
+        }
+    }
 }

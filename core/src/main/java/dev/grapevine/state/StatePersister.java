@@ -141,7 +141,7 @@ final class StatePersister {
     }
 
     private boolean isPersistent(StateKey key) {
-        return key.isShared() || key.owner().equals(self);
+        return key.isShared() || key.owner().equals(self) && !SizeLimit.isAnnouncement(key);
     }
 
     private static boolean isExpiring(Entry nodeState) {

@@ -70,6 +70,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final StabilityTracker stability;
     private final CounterCompactor counters;
     private final WriteQueue writes;
+    private final SizeLimit limit;
+    private final Quotas quotas;
     private final ChangePublisher changes;
     private final LwwTombstones lwwTombstones;
     private final RestartGrace restartGrace;
@@ -107,10 +109,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         var refuter = new VersionRefuter(context, newGeneration);
         followers = new Followers(context, outbox);
         spreader = new WriteSpreader(context, outbox, followers);
-        reconciliation = new FullReconciliation(context, outbox, rounds);
+        limit = new SizeLimit(context);
+        quotas = new Quotas(context, limit);
+        reconciliation = new FullReconciliation(context, outbox, rounds, limit);
         puller = new DeltaPuller(context, outbox, rounds, refuter, spreader, reconciliation);
         pulls = new PullResponder(context, outbox, puller);
-        deltas = new DeltaExchange(context, outbox, rounds, refuter, reconciliation, puller, pulls);
+        deltas = new DeltaExchange(context, outbox, rounds, refuter, reconciliation, puller, pulls, limit);
         scuttlebutt = new Scuttlebutt(context, outbox, rounds, refuter, reconciliation, puller, deltas);
         watches = new Watches(context, outbox);
         acked = new AckedVersions(context, watches);
@@ -118,7 +122,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         convergence = new ConvergenceTracker(context, acked, watches);
         stability = new StabilityTracker(context, outbox, watches);
         counters = new CounterCompactor(context, watches);
-        writes = new WriteQueue(context, followers, spreader, counters, effect -> effects.add(effect));
+        writes = new WriteQueue(context, followers, spreader, counters, quotas, effect -> effects.add(effect));
         changes = new ChangePublisher(context);
         lwwTombstones = new LwwTombstones(context);
         restartGrace = new RestartGrace(context);
@@ -144,6 +148,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private void onReplaced(StateKey key, Entry before, Entry after) {
         reconciliation.onReplaced(key, before);
         lwwTombstones.onReplaced(key, before, after);
+        limit.onReplaced(key, after);
         if (persister != null) persister.onReplaced(key, before, after);
     }
 
@@ -192,6 +197,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (input instanceof Input.Tick) tick(node);
         restartGrace.tick();
         expiry.tick();
+        limit.announce();
         if (store.repeatDeletes(context.sharedOrigin)) context.onLocalWrite(context.sharedOrigin);
         if (!context.written.isEmpty()) spreadWrites();
         if (!(input instanceof Input.CommandReceived(long id, StateCommand.Restore restore)))
@@ -231,6 +237,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case StateCommand.Batch(List<StateCommand.Update> updates) -> writes.submit(id, updates, true);
             case StateCommand.AcceptedBatch batch -> writes.submit(id, batch);
             case StateCommand.AwaitReplication wait -> waits.add(id, wait);
+            case StateCommand.SetQuota(String collection, long bytes) -> {
+                quotas.set(collection, bytes);
+                complete(id, true);
+            }
             case StateCommand.TrackConvergence() -> {
                 convergence.track();
                 complete(id, true);
@@ -315,6 +325,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                     reconcileIfStuck();
                     pulls.trim();
                     if (persister != null) persister.onHeartbeat();
+                    quotas.forgetOldRejections();
                     if (rounds.isIdle() && digest() != 0) exchange();
                     context.timers.set(Timer.HEARTBEAT, context.nowNanos + context.settings.heartbeatNanos());
                 }
@@ -334,7 +345,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void exchange() {
         Address peer = rounds.randomPeer();
-        if (peer != null) scuttlebutt.begin(peer);
+        if (peer == null) return;
+        scuttlebutt.begin(peer);
+        if (limit.hasOverflowed()) reconciliation.start(peer);
     }
 
     // Starts a full reconciliation if the rest of a truncated delta does not arrive, for example because its sender
@@ -482,11 +495,16 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     /**
-     * Returns how many {@linkplain StateCommand.Update#queuedBytes bytes} of updates this replica has room for. Within that,
+     * Returns how many {@linkplain StateCommand.Update#queuedBytes bytes} of updates this replica has room for in a key's collection. Within that,
      * a caller may acknowledge them before it submits them as a {@link StateCommand.AcceptedBatch}. Thread-safe.
      */
-    public long writeCredit() {
-        return writes.credit();
+    public long writeCredit(StateKey key) {
+        return writes.credit(key);
+    }
+
+    /** Returns the usage and the quotas. Thread-safe. */
+    public Quotas quotas() {
+        return quotas;
     }
 
     boolean isPulling(long origin) {

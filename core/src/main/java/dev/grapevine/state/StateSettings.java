@@ -6,13 +6,13 @@ package dev.grapevine.state;
  * @param intervalNanos between exchanges while updates are spreading, {@code > 0}
  * @param heartbeatNanos between exchanges when idle, {@code >= intervalNanos}
  * @param bytesPerSecond average bandwidth limit, {@code >= 1024}; {@link #UNLIMITED} for none
- * @param maxEntries maximum number of keys with a value; further writes are rejected
- * @param maxBytes maximum total size of all values; further writes are rejected
+ * @param maxBytes the memory for application data; see {@link SizeLimit}
  */
-public record StateSettings(
-        long intervalNanos, long heartbeatNanos, long bytesPerSecond, int maxEntries, long maxBytes) {
+public record StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes) {
     /** The {@link #bytesPerSecond} with which only the network and the receivers set the pace. */
     public static final long UNLIMITED = Long.MAX_VALUE;
+
+    static final long MAX_BYTES = 256L << 20;
 
     private static final long MAX_GOSSIP_BYTES_PER_SECOND = 1 << 20;
 
@@ -20,7 +20,7 @@ public record StateSettings(
         check(intervalNanos > 0, "intervalNanos must be positive: " + intervalNanos);
         check(heartbeatNanos >= intervalNanos, "heartbeatNanos must be at least intervalNanos: " + heartbeatNanos);
         check(bytesPerSecond >= 1024, "bytesPerSecond must be at least 1024: " + bytesPerSecond);
-        check(maxEntries > 0, "maxEntries must be positive: " + maxEntries);
+
         check(maxBytes > 0, "maxBytes must be positive: " + maxBytes);
     }
 
@@ -28,19 +28,17 @@ public record StateSettings(
         if (!valid) throw new IllegalArgumentException(message);
     }
 
-    /** Creates settings for up to a million keys and 256 MiB. */
+    /** Creates settings for up to 256 MiB. */
     public StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond) {
-        this(intervalNanos, heartbeatNanos, bytesPerSecond, 1_000_000, 256L << 20);
+        this(intervalNanos, heartbeatNanos, bytesPerSecond, MAX_BYTES);
     }
 
     /**
-     * Returns a copy whose size limits follow the heap: four times {@code bufferBytes} for values, which is a quarter
-     * of a small heap, and one key for every 256 of those bytes. Neither limit grows.
+     * Returns a copy whose size limit is at most four times {@code bufferBytes}, which is a quarter of a small heap.
      */
     public StateSettings limitedTo(long bufferBytes) {
         long bytes = Math.min(maxBytes, 4 * bufferBytes);
-        int entries = (int) Math.min(maxEntries, bytes / 256);
-        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, entries, bytes);
+        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, bytes);
     }
 
     /**

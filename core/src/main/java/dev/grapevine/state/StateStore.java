@@ -49,7 +49,6 @@ public final class StateStore {
     final TombstoneCollector collector;
     final SiblingLimit siblingLimit = new SiblingLimit();
     final CollectedDeletes collectedDeletes = new CollectedDeletes();
-    private long valueBytes;
     Listener listener = (key, before, after) -> {};
     private final TreeSet<StateKey> deletesToRepeat =
             new TreeSet<>(); // keys whose version vector lacks the write that replaced a value
@@ -146,9 +145,9 @@ public final class StateStore {
         return visible.get(key);
     }
 
-    /** Returns the total size of all values. */
+    /** Returns the total size of all values. It is slow: for inspection. */
     long valueBytes() {
-        return valueBytes;
+        return entries().values().stream().mapToLong(Entry::valueBytes).sum();
     }
 
     /** Returns the key whose merged entry has this id; null if there is none. */
@@ -394,7 +393,6 @@ public final class StateStore {
     void replace(StateKey key, Entry before, Entry merged) {
         Entry after = siblingLimit.apply(key, merged);
         siblingLimit.hasRoomAgain(key, after); // a local write carries the drop to the others
-        valueBytes += after.valueBytes() - before.valueBytes();
         visible.markCurrent(key);
         long rowId = visible.table.reserve(key);
         replaceId(rowId, key, before, after);
@@ -437,7 +435,6 @@ public final class StateStore {
 
     private void collectMerged(long rowId, StateKey key, Entry before, Entry after) {
         replaceId(rowId, key, before, after);
-        valueBytes += after.valueBytes() - before.valueBytes();
         collector.onChanged(key, after);
 
         listener.onReplaced(key, before, after);

@@ -12,6 +12,7 @@ import java.util.TreeSet;
  */
 final class VisibleEntries {
     final EntryTable table;
+    final StateUsage usage;
     final List<Changed> changes = new ArrayList<>(); // not published yet
     final Deadlines deadlines = new Deadlines();
 
@@ -21,6 +22,7 @@ final class VisibleEntries {
 
     VisibleEntries(long hashSecret) {
         this.table = new EntryTable(hashSecret);
+        this.usage = new StateUsage(table);
     }
 
     /** Returns the number of keys with a value. */
@@ -54,9 +56,10 @@ final class VisibleEntries {
     void put(long rowId, StateKey key, Entry before, Entry entry) {
         boolean hasDeadline = before.hasDeadline() || entry.hasDeadline();
         Entry after = hasDeadline ? deadlines.onReplaced(key, before, entry) : entry;
+        usage.onReplaced(rowId, key, before, after);
         if (after.isAbsent()) table.remove(rowId, key);
         else table.set(rowId, key, after);
-        if (before.hasValue() != after.hasValue())
+        if (before.hasValue() != after.hasValue() && !SizeLimit.isAnnouncement(key))
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
         if (before.hasSiblingsOf(after)
                 && (!hasDeadline || before.liveSiblings().equals(after.liveSiblings()))) return;

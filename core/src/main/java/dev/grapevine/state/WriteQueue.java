@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Applies local writes in order. They wait here while {@link Followers} are too far behind. */
+/** Applies local writes in order. They wait here while {@link Followers} are too far behind, except for control data. */
 final class WriteQueue {
     private static final int MAX_WRITES_PER_INPUT = 2048; // so that probes are answered in between
     private static final long MAX_CREDIT_BYTES = 2 << 20; // about what the event loop applies in a few milliseconds
     private static final int DELTA_OVERHEAD_BYTES = 24;
+    private static final int MAX_GROWTH_PER_QUEUED_BYTE = 2; // a long key with a deadline, in a new collection
 
     /** A command, and the outcomes of those of its updates that are done. */
     private record Queued(long id, List<Update> updates, boolean isBatch, List<WriteOutcome> outcomes) {}
@@ -25,6 +26,7 @@ final class WriteQueue {
     private final Followers followers;
     private final WriteSpreader spreader;
     private final CounterCompactor counters;
+    private final Quotas quotas;
     private final Consumer<Effect<StateMessage>> effects;
     private final ArrayDeque<Queued> queue = new ArrayDeque<>();
     private long queuedBytes;
@@ -36,16 +38,24 @@ final class WriteQueue {
             Followers followers,
             WriteSpreader spreader,
             CounterCompactor counters,
+            Quotas quotas,
             Consumer<Effect<StateMessage>> effects) {
         this.context = context;
         this.followers = followers;
         this.spreader = spreader;
         this.counters = counters;
+        this.quotas = quotas;
         this.effects = effects;
     }
 
     /** Queues a command; {@code isBatch} if it is a {@link StateCommand.Batch}. */
     void submit(long id, List<Update> updates, boolean isBatch) {
+        if (updates.stream().allMatch(update -> Namespaces.isControl(update.key()))) {
+            List<WriteOutcome> outcomes = new ArrayList<>(updates.size());
+            for (Update update : updates) outcomes.add(apply(update, false, 0));
+            complete(new Queued(id, updates, isBatch, outcomes));
+            return;
+        }
         if (queuedBytes >= context.settings.writeQueueBytes())
             throw new CommandRejectedException(RejectionReason.OVERLOADED, context.settings.writeQueueFullMessage());
         for (Update update : updates) queuedBytes += update.queuedBytes();
@@ -61,18 +71,15 @@ final class WriteQueue {
     }
 
     /** See {@link StateReplica#writeCredit}. */
-    long credit() {
-        return credit;
+    long credit(StateKey key) {
+        return quotas.room(key, credit * MAX_GROWTH_PER_QUEUED_BYTE) / MAX_GROWTH_PER_QUEUED_BYTE;
     }
 
-    /** Grants what the window and the limits have room for. The first write has shown that this node may write at all. */
+    /** Grants what the window has room for. The first write has shown that this node may write at all. */
     void updateCredit(boolean hasNameConflict) {
         if (!hasWritten) return;
-        long keys = (long) context.settings.maxEntries() - context.store.size();
-        long room = Math.min(keys * Update.MIN_QUEUED_BYTES, context.settings.maxBytes() - context.store.valueBytes());
-        credit = hasNameConflict || !queue.isEmpty()
-                ? 0
-                : Math.clamp(Math.min(room, followers.allowedBytes()), 0, MAX_CREDIT_BYTES);
+
+        credit = hasNameConflict || !queue.isEmpty() ? 0 : Math.clamp(followers.allowedBytes(), 0, MAX_CREDIT_BYTES);
     }
 
     boolean hasSharedWrites() {
@@ -116,7 +123,7 @@ final class WriteQueue {
             update.check();
             return switch (update) {
                 case Write write -> apply(write, isAccepted, ageMillis);
-                case Increment increment -> apply(increment);
+                case Increment increment -> apply(increment, isAccepted);
             };
         } catch (CommandRejectedException e) {
             return new WriteOutcome.Rejected(e.reason(), e.getMessage());
@@ -132,7 +139,7 @@ final class WriteQueue {
             throw new IllegalArgumentException("only " + key.owner() + " can change its own node state");
         VersionVector seen = write.context() == null ? null : VersionVector.of(write.context());
         Origin origin = context.originFor(key);
-        if (bytes != null && !isAccepted) checkLimits(key, origin, seen, bytes);
+        if (bytes != null && !isAccepted) checkLimits(write, origin, seen, bytes);
         if (bytes == null && !write.timestamped())
             return onApplied(key, origin, context.store.remove(origin, key, seen), 0);
         Value value = bytes == null ? Value.DELETED : Value.of(bytes);
@@ -142,32 +149,22 @@ final class WriteQueue {
         return onApplied(key, origin, context.store.put(origin, key, seen, value, timestamp, deadline), value.size());
     }
 
-    private void checkLimits(StateKey key, Origin origin, @Nullable VersionVector seen, byte[] value) {
-        StateStore store = context.store;
-        StateSettings settings = context.settings;
-        if (store.size() >= settings.maxEntries()) {
-            Entry current = store.get(key);
-            if (current == null || !current.hasValue())
-                throw new CommandRejectedException(
-                        RejectionReason.LIMIT_EXCEEDED,
-                        "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
-        }
+    private void checkLimits(Write write, Origin origin, @Nullable VersionVector seen, byte[] value) {
+        StateKey key = write.key();
         if (seen != null) checkSiblings(key, seen, value);
-        long bytes = store.valueBytes() + value.length;
-        if (bytes <= settings.maxBytes()) return;
-
+        long bytes = StateUsage.bytes(key, value.length, write.timeToLiveMillis() != 0);
+        if (quotas.room(key, bytes) >= bytes) return;
+        long replacedBytes = 0;
         long ownBytes = 0;
-        for (Sibling sibling : store.entryOf(key).siblings()) {
+        for (Sibling sibling : context.store.entryOf(key).siblings()) {
             if (seen != null && !sibling.isCoveredBy(seen)) continue;
-            bytes -= sibling.value().size();
-            if (sibling.origin().equals(origin)) ownBytes += sibling.value().size();
+            replacedBytes += StateUsage.bytes(key, sibling);
+            if (sibling.origin().equals(origin)) ownBytes += StateUsage.bytes(key, sibling);
         }
-        // Beyond the limit only this node's own value makes room: several writers may replace another's at once.
-        if (bytes > settings.maxBytes() && (ownBytes == 0 || value.length > ownBytes))
-            throw new CommandRejectedException(
-                    RejectionReason.LIMIT_EXCEEDED,
-                    "state is too large: a value of " + value.length + " bytes would bring it to " + bytes
-                            + " bytes, the limit is " + settings.maxBytes());
+        // Beyond the quota of a multi-value map only this node's own value makes room: several writers may replace
+        // another's at once.
+        long freedBytes = Namespaces.isLww(key) || Namespaces.isSet(key) ? replacedBytes : ownBytes;
+        if (bytes > freedBytes) quotas.require(key, bytes - replacedBytes);
     }
 
     private void checkSiblings(StateKey key, VersionVector seen, byte[] value) {
@@ -181,13 +178,15 @@ final class WriteQueue {
                             + SiblingLimit.MAX_BYTES + ": read the key again and merge them");
     }
 
-    private LocalWrite apply(Increment increment) {
+    private LocalWrite apply(Increment increment, boolean isAccepted) {
         StateStore store = context.store;
         StateKey baseKey = CounterState.baseKey(increment.counter(), context.nodeStateOrigin.node());
-        counters.onIncrement(baseKey);
+
         long generation = context.nodeStateOrigin.runId();
         StateKey key = CounterState.keyFor(store, baseKey, generation);
         Value value = Value.of(CounterState.add(store.get(key), generation, increment.delta()));
+        if (!isAccepted && store.get(key) == null) quotas.require(key, StateUsage.bytes(key, value.size(), false));
+        counters.onIncrement(baseKey);
         return onApplied(key, context.sharedOrigin, store.put(context.sharedOrigin, key, null, value, 0), value.size());
     }
 

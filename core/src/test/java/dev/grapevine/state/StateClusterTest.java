@@ -70,13 +70,10 @@ class StateClusterTest {
 
     @Test
     void aWriteBeyondALimitIsRejectedWithTheLimit() {
-        StateCluster cluster = new StateCluster(2, new StateSettings(INTERVAL, 10 * SECOND, 1 << 20, 2, 1000), 1);
+        StateCluster cluster = new StateCluster(2, new StateSettings(INTERVAL, 10 * SECOND, 1 << 20, 1500), 1);
         cluster.put(0, cluster.nodeStateKey(0, "a"), new byte[400]);
         cluster.put(0, cluster.nodeStateKey(0, "b"), new byte[700]);
-        assertThat(cluster.rejections.getLast()).contains("the limit is 1000");
-        cluster.put(0, cluster.nodeStateKey(0, "b"), new byte[1]);
-        cluster.put(0, cluster.nodeStateKey(0, "c"), new byte[1]);
-        assertThat(cluster.rejections.getLast()).contains("the limit is 2");
+        assertThat(cluster.rejections.getLast()).contains("the node state of", "of the 1500 bytes");
         cluster.put(0, cluster.nodeStateKey(1, "a"), new byte[1]);
         assertThat(cluster.rejections.getLast()).contains("only n101 can change");
     }

@@ -89,10 +89,10 @@ class LargeValueFlowTest {
         start(cluster);
         Grapevine node = cluster.node(0);
         assertThat(await(cluster, write(cluster, node, i -> "k" + i, MEGABYTE, 17)))
-                .isEqualTo(16);
+                .isEqualTo(13); // 80 % of 16 MiB
         map(node).put("k0", value(cluster, MEGABYTE)).join();
         assertThatThrownBy(map(node).put("k0", value(cluster, 2 * MEGABYTE))::join)
-                .hasMessageContaining("state is too large");
+                .hasMessageContaining("has no room");
     }
 
     private static void start(SimulatedCluster cluster) {

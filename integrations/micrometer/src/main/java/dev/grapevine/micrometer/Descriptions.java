@@ -34,6 +34,8 @@ final class Descriptions {
             case "local_health" -> "Lifeguard local health score; 0 is healthy";
             case "rumors_delivered" -> "Rumors that this node delivered";
             case "rumor_payloads_in" -> "Rumor payloads received, including duplicates";
+            case "state_used_bytes" -> "Memory that collections and node state take";
+            case "state_limit_bytes" -> "Memory that collections and node state may take";
             case "state_keys" -> "Keys of replicated state that this node holds";
             case "topic_messages_published" -> "Messages that this node published on topics";
             case "topic_messages_delivered" -> "Topic messages delivered";

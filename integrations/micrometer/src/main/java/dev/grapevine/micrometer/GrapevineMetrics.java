@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * published under their own names.
  */
 public final class GrapevineMetrics implements MeterBinder {
-    private static final Set<String> GAUGES = Set.of("local_health", "state_keys");
+    private static final Set<String> GAUGES =
+            Set.of("local_health", "state_keys", "state_used_bytes", "state_limit_bytes");
     private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Grapevine node;

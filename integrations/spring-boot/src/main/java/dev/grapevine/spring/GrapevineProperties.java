@@ -50,6 +50,7 @@ import org.springframework.util.unit.DataSize;
  * @param gossipInterval interval between rumor rounds; defaults to that of the profile
  * @param executor name of the Executor bean that runs listeners; defaults to worker threads
  * @param heapBytes heap size that queues and buffers are sized for; defaults to the maximum heap
+ * @param quotas memory that a replicated map, set or counter may take, by its name; by default up to 80 % of the free space
  * @param topicBufferBytes memory for topic messages that are retained for retransmission, at least 2MB
  * @param stateBytesPerSecond bandwidth limit of state replication, at least 1KB; none by default
  * @param disableInspection whether to reject the requests of tools such as "grapevine members"
@@ -88,6 +89,7 @@ public record GrapevineProperties(
         @Nullable Duration gossipInterval,
         @Nullable String executor,
         @Nullable DataSize heapBytes,
+        @DefaultValue Map<String, DataSize> quotas,
         @Nullable DataSize topicBufferBytes,
         @Nullable DataSize stateBytesPerSecond,
         boolean disableInspection,

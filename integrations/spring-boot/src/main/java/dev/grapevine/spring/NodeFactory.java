@@ -50,7 +50,7 @@ final class NodeFactory {
         setResources(builder);
         context.getBeanProvider(GrapevineCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
         try {
-            return builder.start();
+            return withQuotas(builder.start());
         } catch (IllegalArgumentException e) {
             String mentioned = propertiesIn(String.valueOf(e.getMessage()));
             throw mentioned.isEmpty() ? e : new InvalidPropertyException(mentioned, e);
@@ -124,6 +124,21 @@ final class NodeFactory {
                 properties.stateBytesPerSecond(),
                 size -> builder.stateBytesPerSecond(size.toBytes()));
         set("executor", properties.executor(), bean -> builder.executor(context.getBean(bean, Executor.class)));
+    }
+
+    private Grapevine withQuotas(Grapevine node) {
+        try {
+            properties
+                    .quotas()
+                    .forEach((name, quota) -> set(
+                            "quotas." + name,
+                            quota,
+                            size -> node.state().setQuota(name, size.toBytes()).join()));
+            return node;
+        } catch (RuntimeException e) {
+            node.close();
+            throw e;
+        }
     }
 
     private static <T> void set(String property, @Nullable T value, Consumer<T> setter) {

@@ -14,7 +14,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +37,9 @@ final class ServiceRegistrar
     /** Longer than it takes to detect a failure, so that a member that has just crashed does not use it up. */
     private static final Duration REPLICATION_TIMEOUT = Duration.ofSeconds(10);
 
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+    private static final int FAILURES_PER_LOG_LINE = 60;
+
     private final Grapevine node;
     private final LocalService local;
     private final RegistrationProperties properties;
@@ -55,7 +57,9 @@ final class ServiceRegistrar
     private boolean wasRegistered;
     private String status = StatusCheck.UP;
     private @Nullable String healthStatus; // null until it has been checked since the application became ready
-    private @Nullable Service registered;
+    private @Nullable Service registered; // what the node has accepted
+    private int failures; // in a row
+    private boolean isRetryScheduled;
 
     /** @param health returns the application's health status; may block */
     ServiceRegistrar(Grapevine node, LocalService local, RegistrationProperties properties, Supplier<String> health) {
@@ -134,25 +138,37 @@ final class ServiceRegistrar
                 ? next.with(StatusCheck.ofHealth(healthStatus)).with(StatusCheck.ofOperator(status))
                 : null;
         if (Objects.equals(next, registered)) return;
-        if (next == null) {
-            node.services().deregister(local.name());
-        } else {
-            register(next);
-            if (registered == null) registrationListeners.forEach(checker::execute);
-            wasRegistered = true;
+        try {
+            write(next).join(); // brief, since control data never waits for other members
+        } catch (CompletionException | IllegalArgumentException e) {
+            retryLater(e);
+            return;
         }
+        if (failures > 0)
+            LOG.info("Updated the registration of the service {} after {} failures", local.name(), failures);
+        if (registered == null) registrationListeners.forEach(checker::execute);
+        wasRegistered = true;
         registered = next;
+        failures = 0;
     }
 
-    private void register(Service service) {
-        Consumer<Throwable> log = error -> LOG.error("Cannot register the service {}", local.name(), error);
-        try {
-            node.services().registerUntilRestart(service).whenComplete((write, error) -> {
-                if (error != null) log.accept(error);
-            });
-        } catch (IllegalArgumentException tooLarge) {
-            log.accept(tooLarge);
-        }
+    private CompletableFuture<WriteResult> write(@Nullable Service service) {
+        return service == null
+                ? node.services().deregister(local.name())
+                : node.services().registerUntilRestart(service);
+    }
+
+    private void retryLater(RuntimeException error) {
+        if (failures++ % FAILURES_PER_LOG_LINE == 0)
+            LOG.error("Cannot update the registration of the service {}; retrying", local.name(), error);
+        if (isStopped || isRetryScheduled) return;
+        isRetryScheduled = true;
+        checker.schedule(this::retry, RETRY_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private synchronized void retry() {
+        isRetryScheduled = false;
+        publish();
     }
 
     @Override

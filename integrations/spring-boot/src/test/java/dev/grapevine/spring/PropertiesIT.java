@@ -75,6 +75,7 @@ class PropertiesIT {
         "drain-timeout=0",
         "record-max-bytes=2MB",
         "heap-bytes=0",
+        "quotas.reports=0",
         "topic-buffer-bytes=1KB",
         "state-bytes-per-second=1",
         "executor=missing",

@@ -1,0 +1,146 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Decides whether a collection may grow. Unless it was given a quota, it may take four times the space that is still free: a
+ * dynamic threshold (Choudhury and Hahne, 1998). So a single collection can use 80 % of the {@link SizeLimit}, and a full one
+ * always leaves room for the others. The number of collections of each type is bounded in the same way.
+ *
+ * <p>The public methods are thread-safe.
+ */
+public final class Quotas {
+    private static final int SIZE_FACTOR = 4;
+    private static final int COUNT_FACTOR = 2;
+    private static final int MAX_REJECTIONS = 8;
+    private static final long REJECTION_NANOS = 60_000_000_000L;
+    private static final int FULL_SHARE = 100; // a collection that cannot grow by a hundredth is full
+
+    private record Rejection(StateKey collection, long usedBytes, long growth, long atNanos) {}
+
+    private final ReplicaContext context;
+    private final StateUsage usage;
+    private final SizeLimit limit;
+    private volatile Map<String, Long> configured = Collections.emptyMap(); // by namespace
+    private volatile List<Rejection> rejections = List.of(); // the latest, one for each collection
+
+    Quotas(ReplicaContext context, SizeLimit limit) {
+        this.context = context;
+        this.usage = context.store.visible.usage;
+        this.limit = limit;
+    }
+
+    void set(String collection, long bytes) {
+        Map<String, Long> next = new LinkedHashMap<>(configured);
+        for (String namespace : Namespaces.ofAllTypes(collection)) next.put(namespace, bytes);
+        configured = next;
+    }
+
+    /** Returns the size of all application data. */
+    public long usedBytes() {
+        return usage.totalBytes(false);
+    }
+
+    /** Returns the size of the collections with this name. */
+    public long usedBytes(String collection) {
+        return Namespaces.ofAllTypes(collection).stream()
+                .mapToLong(namespace -> usage.collectionBytes(StateKey.shared(namespace, "")))
+                .sum();
+    }
+
+    /** Returns the limit of all application data. */
+    public long limitBytes() {
+        return limit.lowest().dataBytes();
+    }
+
+    /** Returns whether this replica lacks updates because it had no memory for them. */
+    public boolean hasOverflowed() {
+        return limit.hasOverflowed();
+    }
+
+    private long freeBytes(boolean isControl) {
+        return limit.lowest().bytes(isControl) - usage.totalBytes(isControl);
+    }
+
+    /** Returns by how many bytes a key's collection may grow, up to {@code wanted}; may be negative. */
+    long room(StateKey key, long wanted) {
+        boolean isControl = Namespaces.isControl(key);
+        long free = freeBytes(isControl);
+        Long quota = configured.get(key.namespace());
+        if (quota != null) return Math.min(wanted, Math.min(free, quota - usage.collectionBytes(key)));
+        // Most writes need no lookup, since there would be room even if all that is used counted against them.
+        if (room(COUNT_FACTOR, free, usage.totalBytes(isControl)) >= wanted) return wanted;
+        long used = usage.collectionBytes(key);
+        return Math.min(wanted, used == 0 ? roomForNewCollection(key, free) : room(SIZE_FACTOR, free, used));
+    }
+
+    private long roomForNewCollection(StateKey key, long free) {
+        return room(COUNT_FACTOR, free, (long) usage.collectionsLike(key) * StateUsage.COLLECTION_BYTES);
+    }
+
+    /** Solves {@code used + room = factor * (free - room)}. */
+    private static long room(int factor, long free, long used) {
+        return (factor * free - used) / (factor + 1);
+    }
+
+    /** Throws {@link CommandRejectedException} unless a key's collection may grow by this many bytes. */
+    void require(StateKey key, long growth) {
+        if (hasRoom(key, growth)) return;
+        Rejection rejection =
+                new Rejection(StateUsage.collectionKey(key), usage.collectionBytes(key), growth, context.nowNanos);
+        List<Rejection> next = new ArrayList<>(rejections);
+        next.removeIf(earlier -> earlier.collection.equals(rejection.collection));
+        if (next.size() == MAX_REJECTIONS) next.removeFirst();
+        next.add(rejection);
+        rejections = next;
+        throw new CommandRejectedException(
+                RejectionReason.LIMIT_EXCEEDED,
+                Namespaces.describeCollection(key) + " has no room for " + growth + " more bytes: " + explain(key));
+    }
+
+    void forgetOldRejections() {
+        rejections = rejections.stream()
+                .filter(rejection -> context.nowNanos - rejection.atNanos < REJECTION_NANOS)
+                .toList();
+    }
+
+    private String explain(StateKey key) {
+        boolean isControl = Namespaces.isControl(key);
+        long used = usage.collectionBytes(key);
+        Long quota = configured.get(key.namespace());
+        if (quota != null && quota - used <= freeBytes(isControl))
+            return "it takes " + used + " bytes, its quota is " + quota;
+        String share = used == 0 && usage.collectionsLike(key) > 0
+                ? "there are " + usage.collectionsLike(key) + " other " + Namespaces.typeOf(key) + "s"
+                : "it takes " + used + " bytes";
+        SizeLimit.Limit lowest = limit.lowest();
+        return share + ", and all " + (isControl ? "control data " : "collections ") + "together take "
+                + usage.totalBytes(isControl) + " of the " + lowest.bytes(isControl) + " bytes that the heap of "
+                + lowest.member() + " allows";
+    }
+
+    /** Describes the collections that are at their quota, or that have rejected a write here lately and still would. */
+    public List<String> describeFull() {
+        Set<StateKey> full = new LinkedHashSet<>(usage.largeCollections());
+        configured.keySet().forEach(namespace -> full.add(StateUsage.collectionKey(StateKey.shared(namespace, ""))));
+        full.removeIf(key -> usage.collectionBytes(key) == 0 || hasRoom(key, usage.collectionBytes(key) / FULL_SHARE));
+        for (Rejection rejection : rejections)
+            if (usage.collectionBytes(rejection.collection) == rejection.usedBytes
+                    && !hasRoom(rejection.collection, rejection.growth)) full.add(rejection.collection);
+        return full.stream()
+                .map(key -> Namespaces.describeCollection(key) + " is full: " + explain(key))
+                .toList();
+    }
+
+    private boolean hasRoom(StateKey key, long growth) {
+        return room(key, growth) >= growth;
+    }
+}

@@ -1,0 +1,119 @@
+package dev.grapevine.state;
+
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * How large the state may be. Every member holds all of it, so writers keep to the lowest limit of any member. A member
+ * announces its limit in its node state, once the state is large enough for that to matter and unless a lower one is known.
+ *
+ * <p>Writers that do not hear of each other can exceed the limit together, and a small member can join a large state. So a
+ * replica <em>overflows</em> at twice its own limit: it takes no update that would make it larger, and says so.
+ */
+final class SizeLimit {
+    private static final int CONTROL_SHARE = 4; // control data may take a quarter on top
+    private static final int ANNOUNCED_SHARE = 16;
+    private static final int OVERFLOW_FACTOR = 2;
+
+    /** The limit of a member's application data. */
+    record Limit(String member, long dataBytes) {
+        long bytes(boolean isControl) {
+            return isControl ? dataBytes / CONTROL_SHARE : dataBytes;
+        }
+    }
+
+    private final ReplicaContext context;
+    private final StateUsage usage;
+    private final Limit own;
+    private final Map<String, Long> announced = new TreeMap<>();
+    private volatile Limit lowest;
+    private volatile boolean hasOverflowed; // and lacks updates for that reason
+
+    SizeLimit(ReplicaContext context) {
+        this.context = context;
+        usage = context.store.visible.usage;
+        own = new Limit(context.nodeStateOrigin.node(), context.settings.maxBytes());
+        lowest = own;
+    }
+
+    static boolean isAnnouncement(StateKey key) {
+        return !key.isShared() && key.name().equals(Namespaces.SIZE_LIMIT);
+    }
+
+    /** Thread-safe. */
+    Limit lowest() {
+        return lowest;
+    }
+
+    void onReplaced(StateKey key, Entry after) {
+        if (!isAnnouncement(key)) return;
+        byte[] value = after.latestValue();
+        long bytes = value == null || value.length != Long.BYTES
+                ? 0
+                : ByteBuffer.wrap(value).getLong();
+        if (bytes <= 0) announced.remove(key.owner());
+        else announced.put(key.owner(), bytes);
+        Limit next = own;
+        for (Map.Entry<String, Long> other : announced.entrySet())
+            if (other.getValue() < next.dataBytes) next = new Limit(other.getKey(), other.getValue());
+        lowest = next;
+    }
+
+    /** Announces this node's limit, or withdraws it: one that cannot hold the state anyway must not stop all writers. */
+    void announce() {
+        if (own.dataBytes >= StateSettings.MAX_BYTES) return;
+        boolean isAnnounced = announced.containsKey(own.member);
+        boolean isNeeded = !hasOverflowed
+                && (isAnnounced
+                        || lowest.equals(own)
+                                && (matters(false) || matters(true))
+                                && !announced.containsValue(own.dataBytes));
+        if (isNeeded == isAnnounced) return;
+        StateKey key = StateKey.nodeState(own.member, Namespaces.SIZE_LIMIT);
+        Value value =
+                Value.of(ByteBuffer.allocate(Long.BYTES).putLong(own.dataBytes).array());
+        if (isNeeded) context.store.put(context.nodeStateOrigin, key, null, value, 0);
+        else context.store.remove(context.nodeStateOrigin, key, null);
+        context.onLocalWrite(context.nodeStateOrigin);
+    }
+
+    private boolean matters(boolean isControl) {
+        return usage.totalBytes(isControl) >= own.bytes(isControl) / ANNOUNCED_SHARE;
+    }
+
+    private boolean isOver(boolean isControl) {
+        return usage.totalBytes(isControl) > OVERFLOW_FACTOR * own.bytes(isControl);
+    }
+
+    /** Returns whether all of a peer's updates may be merged. */
+    boolean admits(Segment segment) {
+        if (!isOver(false) && !isOver(true)) return true;
+        return segment.items().stream()
+                .allMatch(item -> item.entry() == null || admits(item.key(), item.requireEntry()));
+    }
+
+    /** Returns whether a peer's entry may be merged. If not, this replica has overflowed until {@link #onReconciled}. */
+    boolean admits(StateKey key, Entry remote) {
+        boolean isControl = Namespaces.isControl(key);
+        if (!isOver(isControl)) return true;
+        Entry local = context.store.entryOf(key);
+        if (StateUsage.bytes(
+                        key, local.merge(remote, (origin, version) -> context.store.visibleVersion(origin) >= version))
+                <= StateUsage.bytes(key, local)) return true;
+        if (!hasOverflowed)
+            context.publish(new StateEvent.CapacityExceeded(usage.totalBytes(isControl), own.bytes(isControl)));
+        hasOverflowed = true;
+        return false;
+    }
+
+    /** Notes that this replica has taken all that a peer had. */
+    void onReconciled() {
+        hasOverflowed = false;
+    }
+
+    /** Thread-safe. */
+    boolean hasOverflowed() {
+        return hasOverflowed;
+    }
+}

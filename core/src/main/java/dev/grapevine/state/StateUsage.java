@@ -1,0 +1,95 @@
+package dev.grapevine.state;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Estimates the memory that the entries take, by collection and in total. Control data is counted apart. Deletes count for
+ * nothing, so that they make room at once. The machine's thread updates it, and any thread may read it.
+ */
+final class StateUsage {
+    /** What a collection takes besides its entries. */
+    static final int COLLECTION_BYTES = 256;
+
+    private static final int VALUE_OVERHEAD_BYTES = 128; // versions and indexes
+    private static final int DEADLINE_BYTES = 160;
+    private static final int LARGE_BYTES = 256 << 10;
+
+    private final EntryTable table;
+    private volatile int[] collections = new int[Namespaces.TYPES.length()]; // by type; copied on write
+    private volatile List<StateKey> large = new ArrayList<>(); // copied on write
+    private volatile long dataBytes;
+    private volatile long controlBytes;
+
+    StateUsage(EntryTable table) {
+        this.table = table;
+    }
+
+    static long bytes(StateKey key, int valueBytes, boolean hasDeadline) {
+        return (long) VALUE_OVERHEAD_BYTES + key.name().length() + valueBytes + (hasDeadline ? DEADLINE_BYTES : 0);
+    }
+
+    static long bytes(StateKey key, Sibling sibling) {
+        return sibling.value().isDelete() ? 0 : bytes(key, sibling.value().size(), sibling.hasDeadline());
+    }
+
+    static long bytes(StateKey key, Entry entry) {
+        long bytes = 0;
+        for (int i = 0; i < entry.siblings().size(); i++)
+            bytes += bytes(key, entry.siblings().get(i));
+        return bytes;
+    }
+
+    /** Returns the one key that stands for all those which are counted together with this one. */
+    static StateKey collectionKey(StateKey key) {
+        return new StateKey(key.owner(), key.namespace(), Namespaces.isControl(key) ? Namespaces.SERVICE_PREFIX : "");
+    }
+
+    void onReplaced(long rowId, StateKey key, Entry before, Entry after) {
+        long growth = bytes(key, after) - bytes(key, before);
+        if (growth == 0) return;
+        boolean isControl = Namespaces.isControl(key);
+        long now = table.addBytes(rowId, isControl, growth);
+        long earlier = now - growth;
+        if ((now >= LARGE_BYTES) != (earlier >= LARGE_BYTES)) toggleLarge(collectionKey(key));
+        int created = Long.signum(now) - Long.signum(earlier);
+        if (created != 0 && typeIndex(key) >= 0) {
+            int[] next = collections.clone();
+            next[typeIndex(key)] += created;
+            collections = next;
+        }
+        long total = totalBytes(isControl) + growth + (long) created * COLLECTION_BYTES;
+        if (isControl) controlBytes = total;
+        else dataBytes = total;
+    }
+
+    private void toggleLarge(StateKey collection) {
+        List<StateKey> next = new ArrayList<>(large);
+        if (!next.remove(collection)) next.add(collection);
+        large = next;
+    }
+
+    private static int typeIndex(StateKey key) {
+        return key.isShared() && !Namespaces.isControl(key)
+                ? Namespaces.TYPES.indexOf(key.namespace().charAt(0))
+                : -1;
+    }
+
+    long totalBytes(boolean isControl) {
+        return isControl ? controlBytes : dataBytes;
+    }
+
+    long collectionBytes(StateKey key) {
+        return table.bytes(key, Namespaces.isControl(key));
+    }
+
+    /** Returns how many of the application's collections have the type of this key's; 0 for node state and control data. */
+    int collectionsLike(StateKey key) {
+        return typeIndex(key) < 0 ? 0 : collections[typeIndex(key)];
+    }
+
+    /** Returns the {@link #collectionKey} of the few collections that are large. */
+    List<StateKey> largeCollections() {
+        return large;
+    }
+}
