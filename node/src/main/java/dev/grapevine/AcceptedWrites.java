@@ -42,8 +42,9 @@ final class AcceptedWrites {
         Update merged = update;
         if (old != null && old.update instanceof Increment earlier && update instanceof Increment later) {
             long sum = earlier.delta() + later.delta();
-            if (Math.abs(sum) > CounterState.MAX_DELTA) return false;
-            merged = new Increment(later.counter(), sum);
+            if (Math.abs(sum) > CounterState.MAX_DELTA || earlier.timeToLiveMillis() != later.timeToLiveMillis())
+                return false;
+            merged = new Increment(later.counter(), sum, later.timeToLiveMillis());
         }
         slots.put(key, new Slot(merged, sequence++, nowNanos));
         bytes += growth;

@@ -1,9 +1,11 @@
 package dev.grapevine;
 
 import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.wire.Wire;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
@@ -92,6 +94,16 @@ public final class ORSet<E> {
     }
 
     /**
+     * Adds an element that {@linkplain ReplicatedState expires}. After concurrent adds it stays until the last of their deadlines.
+     *
+     * @param timeToLive from when the write is accepted, rounded up to milliseconds
+     * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
+     */
+    public CompletableFuture<WriteResult> add(E element, Duration timeToLive) {
+        return replica.write(StateKey.shared(namespace, keyForStorage(element)), NO_VALUE, null, false, timeToLive);
+    }
+
+    /**
      * Adds several elements. This is no transaction: members may see some of them before the others. If one is invalid,
      * nothing is written.
      *
@@ -110,6 +122,32 @@ public final class ORSet<E> {
     /** Removes an element. */
     public CompletableFuture<WriteResult> remove(E element) {
         return write(keyOfElement(element), null);
+    }
+
+    /**
+     * Removes all elements of the local replica. An empty set takes no space. This is no transaction, and an element that is added
+     * again before the future completes may be removed.
+     *
+     * @return the last write, whose replication implies that of the others; fails if any of them does
+     */
+    public CompletableFuture<WriteResult> clear() {
+        return writeEach(null, 0);
+    }
+
+    /**
+     * Lets the whole set expire, by {@linkplain #add(Object, Duration) adding} each element of the local replica again.
+     *
+     * @return the last write, whose replication implies that of the others; fails if any of them does
+     * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
+     */
+    public CompletableFuture<WriteResult> expireAfter(Duration timeToLive) {
+        return writeEach(NO_VALUE, Replica.toMillis(timeToLive));
+    }
+
+    private CompletableFuture<WriteResult> writeEach(byte @Nullable [] value, long timeToLiveMillis) {
+        return replica.writeInParts(
+                replica.names("", namespace, ""),
+                key -> new StateCommand.Write(StateKey.shared(namespace, key), value, null, false, timeToLiveMillis));
     }
 
     private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {

@@ -4,6 +4,7 @@ import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent.Changed;
 import dev.grapevine.state.StateKey;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,6 +39,26 @@ public final class PNCounter {
      */
     public CompletableFuture<WriteResult> add(long delta) {
         return replica.update(key, new StateCommand.Increment(name, delta));
+    }
+
+    /**
+     * Adds a change that {@linkplain ReplicatedState expires}. It shares the deadline of the counter's earlier changes if that is within
+     * {@code timeToLive}. So a counter that is always changed this way counts in fixed windows, and takes no space after the last.
+     * Changes without a time to live stay.
+     *
+     * @param delta positive or negative, at most 2^40 in magnitude
+     * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
+     */
+    public CompletableFuture<WriteResult> add(long delta, Duration timeToLive) {
+        return replica.update(key, new StateCommand.Increment(name, delta, Replica.toMillis(timeToLive)));
+    }
+
+    /**
+     * Deletes the counter, which is then 0 and takes no space. The changes on the local replica never count again. Those that a member
+     * makes after it has the delete count. A concurrent one may be deleted too.
+     */
+    public CompletableFuture<WriteResult> delete() {
+        return replica.update(key, new StateCommand.DeleteCounter(name));
     }
 
     /** Adds a listener for the value. Rapid changes may be coalesced. */

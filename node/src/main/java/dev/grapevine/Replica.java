@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * the machine.
  */
 record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, WriteBuffer writes) {
+    private static final int WRITES_PER_PART = 1000;
+
     Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners) {
         this(owner, driver, machine, listeners, new WriteBuffer(driver, machine));
     }
@@ -174,11 +176,16 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
     CompletableFuture<WriteResult> write(
             StateKey key, byte[] value, @Nullable VersionVector context, boolean lww, Duration timeToLive) {
         Objects.requireNonNull(value, "value must not be null");
+        return write(key, value, context, lww, toMillis(timeToLive));
+    }
+
+    /** Rounds a time to live up; throws {@link IllegalArgumentException} if it is out of range. */
+    static long toMillis(Duration timeToLive) {
         Objects.requireNonNull(timeToLive, "timeToLive must not be null");
         if (!timeToLive.isPositive()
                 || timeToLive.compareTo(Duration.ofMillis(StateCommand.Write.MAX_TIME_TO_LIVE_MILLIS)) > 0)
             throw new IllegalArgumentException("timeToLive must be positive and at most 1000 years: " + timeToLive);
-        return write(key, value, context, lww, timeToLive.plusNanos(999_999).toMillis());
+        return timeToLive.plusNanos(999_999).toMillis();
     }
 
     private CompletableFuture<WriteResult> write(
@@ -203,6 +210,21 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         } catch (CommandRejectedException e) {
             return driver.failed(new RejectedException(e.reason(), e.getMessage()));
         }
+        return addAll(updates);
+    }
+
+    /** Writes to any number of keys, a part at a time, so that the write queue does not overflow. */
+    CompletableFuture<WriteResult> writeInParts(Set<String> names, Function<String, StateCommand.Write> write) {
+        List<String> all = List.copyOf(names);
+        CompletableFuture<WriteResult> last = addAll(List.of());
+        for (int from = 0; from < all.size(); from += WRITES_PER_PART) {
+            List<String> part = all.subList(from, Math.min(all.size(), from + WRITES_PER_PART));
+            last = last.thenCompose(earlier -> addAll(part.stream().map(write).toList()));
+        }
+        return last;
+    }
+
+    private CompletableFuture<WriteResult> addAll(List<StateCommand.Write> updates) {
         CompletableFuture<WriteResult> all = driver.promise();
         all.complete(new WriteResult(null, new CompletableFuture<>(), driver));
         for (StateCommand.Write update : updates)

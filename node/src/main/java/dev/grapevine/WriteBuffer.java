@@ -66,7 +66,9 @@ final class WriteBuffer {
 
     private @Nullable AcceptedWrites accept(StateKey key, Update update, long nowNanos) {
         // A write with a causal context replaces only some values, and may exceed the limit of siblings.
-        boolean isBlind = !(update instanceof StateCommand.Write write && write.context() != null);
+        boolean isBlind = update instanceof StateCommand.Write write
+                ? write.context() == null
+                : update instanceof StateCommand.Increment;
         if (!isBlind
                 || data.open != null
                 || control.open != null

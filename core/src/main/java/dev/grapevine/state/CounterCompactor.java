@@ -1,23 +1,34 @@
 package dev.grapevine.state;
 
+import dev.grapevine.membership.Member;
+import dev.grapevine.state.CounterState.Compaction;
+import dev.grapevine.wire.Hash;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Folds this node's old runs of the counters that it changes (see {@link CounterState}). That is safe only if no member
- * has totals that this node lacks. So it waits until all members are live and have confirmed that they hold the same
- * totals of ended processes. A run's key is deleted in a later round, when all members have the base that includes it.
+ * Keeps counters from growing with the number of their writers. Every member works out the next steps ({@link
+ * CounterState#compact}), and the first of the view takes them once a watch has shown that all have the same.
  */
 final class CounterCompactor {
-    private static final int FIRST_CHECK_INTERVALS = 5; // lets a restarted node fetch its earlier runs
+    private static final int KEPT_FOLDS = 16;
+    private static final int KEPT_FOLDS_WITH_FAILED_MEMBER = 256; // it may return with later totals
+    private static final int MAX_VISITED = 2048; // counters at once, so that probes are answered in between
+    private static final int MAX_STEPS = 256;
+    private static final long ALL_LIVE = 2; // a bit of the agreement, since members may list different failed ones
 
     private final ReplicaContext context;
     private final StateStore store;
     private final Watches watches;
-    private final Set<StateKey> bases = new TreeSet<>(); // of the counters that this process has changed
-    private long proposedHash;
+    private final Set<String> candidates =
+            new TreeSet<>(); // includes the namespaces of all counters that have a next step
+    private final Set<String> crowded = new TreeSet<>(); // those that may get one when a member goes
     private Watches.@Nullable Watch watch;
     private long nextCompareNanos;
 
@@ -25,51 +36,100 @@ final class CounterCompactor {
         this.context = context;
         this.watches = watches;
         store = context.store;
+        onRestored();
     }
 
-    void onIncrement(StateKey base) {
-        if (bases.add(base) && bases.size() == 1) schedule(FIRST_CHECK_INTERVALS * context.settings.intervalNanos());
+    void onRestored() {
+        store.visible.table.forEach(Namespaces::isCounter, (key, entry) -> onReplaced(key, Entry.ABSENT, entry));
+    }
+
+    void onReplaced(StateKey key, Entry before, Entry after) {
+        if (CounterRun.isPlain(after)
+                && (CounterRun.isPlain(before)
+                        || store.visible.usage.collectionBytes(key) == StateUsage.bytes(key, after))) return;
+        candidates.add(key.namespace());
+        schedule(context.settings.collectNanos());
+    }
+
+    void onViewChanged() {
+        if (candidates.addAll(crowded)) schedule(context.settings.collectNanos());
     }
 
     private void schedule(long delayNanos) {
-        context.timers.set(ReplicaContext.Timer.COMPACT, context.nowNanos + delayNanos);
+        context.schedule(ReplicaContext.Timer.COMPACT, context.nowNanos + delayNanos);
     }
 
-    /** Returns what members compare; 0 while this node knows that it cannot reach all of them. */
-    private long hash() {
-        if (!context.members.allLive() || context.isJoining) return 0;
-        return CounterState.hashOfEnded(store, context.members::hasEnded);
+    /** Returns the steps of the first candidates, and drops those that have none. */
+    private List<Compaction> steps(long agreement) {
+        int keptFolds = (agreement & ALL_LIVE) == 0 ? KEPT_FOLDS_WITH_FAILED_MEMBER : KEPT_FOLDS;
+        List<Compaction> steps = new ArrayList<>();
+        Iterator<String> remaining = candidates.iterator();
+        for (int visited = 0; remaining.hasNext() && steps.size() < MAX_STEPS; visited++) {
+            if (visited == MAX_VISITED) {
+                schedule(context.settings.intervalNanos() / 8);
+                break;
+            }
+            String namespace = remaining.next();
+            Map<StateKey, Entry> entries = CounterState.entries(store, namespace);
+            if (entries.size() >= CounterState.RUNS_PER_FOLD) crowded.add(namespace);
+            else crowded.remove(namespace);
+            List<Compaction> own = CounterState.of(entries).stream()
+                    .map(view -> view.compact(this::isRunning, keptFolds))
+                    .filter(step -> !step.isEmpty())
+                    .toList();
+            if (!steps.addAll(own)) remaining.remove();
+        }
+        return steps;
     }
 
-    /** Returns whether this node has that hash. It visits all counters, so at most once an interval; the proposer retries. */
-    boolean agrees(long hash) {
+    private boolean isRunning(Origin origin) {
+        Member member = context.members.writer(origin);
+        return member != null && member.isLive();
+    }
+
+    /** Returns a hash of the steps, never 0, with the bit {@link #ALL_LIVE} of {@code flags}. */
+    private static long agreement(List<Compaction> steps, long flags) {
+        long hash = 0;
+        for (Compaction step : steps) hash = Hash.join(hash, step.hash());
+        return hash << 2 | (flags & ALL_LIVE) | 1;
+    }
+
+    /** Returns whether this node has the same steps. It looks at most once an interval; the proposer retries. */
+    boolean agrees(long agreement) {
         if (context.nowNanos < nextCompareNanos) return false;
         nextCompareNanos = context.nowNanos + context.settings.intervalNanos();
-        return hash() == hash;
+        return agreement(steps(agreement), agreement) == agreement;
     }
 
-    /** Asks all members to agree if there is something to fold. */
+    /** Proposes the next steps, if that is this node's task. */
     void check() {
-        boolean isNeeded = bases.stream().anyMatch(base -> CounterState.needsCompaction(store, base));
-        proposedHash = isNeeded ? hash() : 0;
-        if (watch != null && watch.agreement != proposedHash) watches.cancel(watch);
-        long version = store.visibleVersion(context.sharedOrigin);
-        if (proposedHash != 0 && version > 0 && !watches.isRunning(watch))
-            watch = watches.start(VersionVector.of(context.sharedOrigin, version), proposedHash, new BitSet(), acks -> {
-                if (context.view.isFull(acks)) onAgreed();
+        long flags = context.members.allLive() ? ALL_LIVE : 0;
+        List<Compaction> steps = steps(flags);
+        boolean proposes = !steps.isEmpty()
+                && !context.isJoining
+                && context.view.selfIndex() == 0
+                && context.view.size() >= context.members.minLive();
+        long agreement = proposes ? agreement(steps, flags) : 0;
+        if (watch != null && watch.agreement != agreement) watches.cancel(watch);
+        if (proposes && !watches.isRunning(watch))
+            watch = watches.start(VersionVector.EMPTY, agreement, new BitSet(), acks -> {
+                if (context.view.isFull(acks)) onAgreed(agreement);
             });
-        schedule(proposedHash == 0 ? context.settings.heartbeatNanos() : context.settings.collectNanos());
+        if (!candidates.isEmpty()) schedule(context.settings.collectNanos());
     }
 
-    /** Handles the agreement of all members, which also have this node's earlier writes. */
-    private void onAgreed() {
-        if (hash() != proposedHash) return;
+    private void onAgreed(long agreement) {
+        List<Compaction> steps = steps(agreement);
+        schedule(2 * context.settings.intervalNanos());
+        if (agreement(steps, agreement) != agreement) return;
         Origin origin = context.sharedOrigin;
-        for (StateKey base : bases) {
-            for (StateKey run : CounterState.foldedRuns(store, base)) store.remove(origin, run, null);
-            byte[] folded = CounterState.fold(store, base, context.nodeStateOrigin.runId());
-            if (folded != null) store.put(origin, base, null, Value.of(folded), 0);
+        for (Compaction step : steps) {
+            CounterRun base = step.base();
+            // An interrupted reconciliation may have brought the ledger without the deletes that preceded it.
+            if (base != null && !store.hasSeen(store.entryOf(base.key()).context())) continue;
+            for (StateKey key : step.deleted()) store.remove(origin, key, null);
+            if (base != null) base.write(store, origin, CounterRun.valueOf(step.ledger()));
+            context.onLocalWrite(origin);
         }
-        context.onLocalWrite(origin);
     }
 }

@@ -169,16 +169,13 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return new Entry(context.join(seen).with(origin, version), List.copyOf(remaining));
     }
 
-    /** Returns a copy in which the newest value of {@code oldOrigin} has the given origin and version. */
+    /** Returns a copy in which the values of {@code oldOrigin} have the given origin, and versions from the given one on. */
     Entry renumbered(Origin oldOrigin, Origin origin, long version) {
         List<Sibling> renumbered = new ArrayList<>(siblings.size());
+        long next = version;
         for (Sibling sibling : siblings)
-            insert(
-                    renumbered,
-                    sibling.origin().equals(oldOrigin) && sibling.version() == context.get(oldOrigin)
-                            ? sibling.renumbered(origin, version)
-                            : sibling);
-        return new Entry(context.with(origin, version), List.copyOf(renumbered));
+            insert(renumbered, sibling.origin().equals(oldOrigin) ? sibling.renumbered(origin, next++) : sibling);
+        return new Entry(context.with(origin, Math.max(version, next - 1)), List.copyOf(renumbered));
     }
 
     /** Returns a copy whose version vector covers one more update. */

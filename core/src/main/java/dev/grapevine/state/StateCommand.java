@@ -96,8 +96,35 @@ public sealed interface StateCommand extends Command {
         }
     }
 
-    /** Adds {@code delta}, which may be negative, to a counter. */
-    record Increment(String counter, long delta) implements Update {
+    /** Deletes all changes of a counter that this node has. */
+    record DeleteCounter(String counter) implements Update {
+        @Override
+        public void check() {
+            Namespaces.counter(counter);
+        }
+
+        @Override
+        public StateKey key() {
+            return StateKey.shared(Namespaces.counter(counter), "");
+        }
+    }
+
+    /**
+     * Adds {@code delta}, which may be negative, to a counter.
+     *
+     * @param timeToLiveMillis as in {@link Write}, unless earlier changes expire sooner: then this one expires with them
+     */
+    record Increment(String counter, long delta, long timeToLiveMillis) implements Update {
+        public Increment {
+            if (timeToLiveMillis < 0 || timeToLiveMillis > Write.MAX_TIME_TO_LIVE_MILLIS)
+                throw new IllegalArgumentException("timeToLiveMillis is out of range: " + timeToLiveMillis);
+        }
+
+        /** Creates a change that never expires. */
+        public Increment(String counter, long delta) {
+            this(counter, delta, 0);
+        }
+
         @Override
         public void check() {
             if (delta < -CounterState.MAX_DELTA || delta > CounterState.MAX_DELTA)

@@ -146,7 +146,7 @@ public sealed interface StateMessage extends Encodable {
      * @param id random id of the watch
      * @param view hash of the live members
      * @param target the versions that a member must have before it acks; empty in a reply
-     * @param agreement if not 0, a hash of counter totals that a member must share; see {@link CounterCompactor}
+     * @param agreement if not 0, a hash of compaction steps that a member must share; see {@link CounterCompactor}
      * @param bits bit {@code i % 8} of byte {@code i / 8} stands for live member {@code i} in name order. In a request these
      *     are the receiver and those whom it must ask; in a reply, those that have acked
      * @param isRetry whether the request should take another path than the first one

@@ -69,6 +69,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final ConvergenceTracker convergence;
     private final StabilityTracker stability;
     private final CounterCompactor counters;
+    private final CounterWriter counterWriter;
+    private final SetCompactor sets;
     private final WriteQueue writes;
     private final SizeLimit limit;
     private final Quotas quotas;
@@ -122,7 +124,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         convergence = new ConvergenceTracker(context, acked, watches);
         stability = new StabilityTracker(context, outbox, watches);
         counters = new CounterCompactor(context, watches);
-        writes = new WriteQueue(context, followers, spreader, counters, quotas, effect -> effects.add(effect));
+        counterWriter = new CounterWriter(context, quotas);
+        sets = new SetCompactor(context);
+        writes = new WriteQueue(context, followers, spreader, counterWriter, quotas, effect -> effects.add(effect));
         changes = new ChangePublisher(context);
         lwwTombstones = new LwwTombstones(context);
         restartGrace = new RestartGrace(context);
@@ -149,6 +153,11 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         reconciliation.onReplaced(key, before);
         lwwTombstones.onReplaced(key, before, after);
         limit.onReplaced(key, after);
+        sets.onReplaced(key, after);
+        if (Namespaces.isCounter(key.namespace())) {
+            counterWriter.onReplaced(key, after);
+            counters.onReplaced(key, before, after);
+        }
         if (persister != null) persister.onReplaced(key, before, after);
     }
 
@@ -166,10 +175,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         store.visible.deadlines.setTime(context.clock.wallMillis(), context.nowNanos);
         context.isJoining = node.isJoining();
         context.isColdStart = context.isJoining && node.isColdStart();
-        if (input instanceof Input.ClockJumped(long nanos) && nanos > 0)
-            context.members.onResume(nanos, context.nowNanos);
-        if (input instanceof Input.MembershipChanged(MembershipEvent.Paused paused))
-            context.members.onResume(paused.pauseNanos(), context.nowNanos);
+        if (input instanceof Input.ClockJumped(long nanos) && nanos > 0) onResume(nanos);
+        if (input instanceof Input.MembershipChanged(MembershipEvent.Paused paused)) onResume(paused.pauseNanos());
         context.members.onLiveCount(node.liveMembers(), isGracefulLeave(input), context.nowNanos);
         persistIndex = effects.size();
         long logsBefore = store.logs.hash();
@@ -198,6 +205,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         restartGrace.tick();
         expiry.tick();
         limit.announce();
+        sets.compact();
         if (store.repeatDeletes(context.sharedOrigin)) context.onLocalWrite(context.sharedOrigin);
         if (!context.written.isEmpty()) spreadWrites();
         if (!(input instanceof Input.CommandReceived(long id, StateCommand.Restore restore)))
@@ -212,6 +220,11 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         changes.publish();
         StateEvent persist = persister == null ? null : persister.pollChanges();
         if (persist != null) effects.add(persistIndex, new Effect.Publish<>(persist)); // before any command completes
+    }
+
+    private void onResume(long pauseNanos) {
+        context.members.onResume(pauseNanos, context.nowNanos);
+        counterWriter.onResume(pauseNanos);
     }
 
     private void spreadWrites() {
@@ -295,6 +308,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         store.listener = this::onReplaced;
         if (persister != null) persister.onRestored(activeLoader);
         expiry.onRestored();
+        counters.onRestored();
         store.logs.archiveRetired(context.nowNanos, 0); // the process may not run long enough to do it later
         stability.prune();
         if (digest() != 0) rounds.extend(false);
@@ -415,6 +429,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             if (after != null) store.collector.updateEnded(new Origin(after.name(), after.generation(), true));
         }
         rounds.onMembersChanged();
+        counterWriter.onMembersChanged();
         lwwTombstones.onMembersChanged();
         if (context.members.liveHash() != context.view.hash()) updateView();
         stability.prune();
@@ -427,6 +442,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         acked.onViewChanged(before);
         waits.onViewChanged();
         convergence.onViewChanged();
+        counters.onViewChanged();
     }
 
     private void onProcessEnded(Member member) {

@@ -255,6 +255,15 @@ public final class StateStore {
         return numbered;
     }
 
+    /** Writes a value that replaces all but one sibling, and has its deadline. Returns the version. */
+    long putBeside(Origin localOrigin, StateKey key, Sibling kept, Value value) {
+        Sibling written = new Sibling(localOrigin, nextVersion(localOrigin), 0, value, kept.deadlineMillis(), false);
+        return write(
+                localOrigin,
+                key,
+                entry -> new Entry(entry.context(), List.of(kept)).afterWrite(VersionVector.EMPTY, written));
+    }
+
     /** Deletes a value. Returns the version, or 0 if there was nothing to delete. */
     long remove(Origin localOrigin, StateKey key, @Nullable VersionVector context) {
         Entry current = visible.get(key);
@@ -306,8 +315,8 @@ public final class StateStore {
         OriginLog log = logs.get(oldOrigin);
         if (log == null) return;
         for (StateKey key : keysAfter(log, 0, Integer.MAX_VALUE)) {
-            long next = nextVersion(localOrigin);
-            write(localOrigin, key, entry -> entry.renumbered(oldOrigin, localOrigin, next));
+            long first = nextVersion(localOrigin);
+            write(localOrigin, key, entry -> entry.renumbered(oldOrigin, localOrigin, first));
         }
     }
 

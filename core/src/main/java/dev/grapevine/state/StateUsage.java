@@ -1,7 +1,7 @@
 package dev.grapevine.state;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Estimates the memory that the entries take, by collection and in total. Control data is counted apart. Deletes count for
@@ -17,7 +17,7 @@ final class StateUsage {
 
     private final EntryTable table;
     private volatile int[] collections = new int[Namespaces.TYPES.length()]; // by type; copied on write
-    private volatile List<StateKey> large = new ArrayList<>(); // copied on write
+    private volatile Set<StateKey> large = new TreeSet<>(); // copied on write
     private volatile long dataBytes;
     private volatile long controlBytes;
 
@@ -35,8 +35,13 @@ final class StateUsage {
 
     static long bytes(StateKey key, Entry entry) {
         long bytes = 0;
-        for (int i = 0; i < entry.siblings().size(); i++)
-            bytes += bytes(key, entry.siblings().get(i));
+        for (int i = 0; i < entry.siblings().size(); i++) {
+            Sibling sibling = entry.siblings().get(i);
+            // A counter's run gets a second sibling with its second change, which no quota should reject.
+            bytes += i > 0 && Namespaces.isCounter(key.namespace())
+                    ? sibling.value().size()
+                    : bytes(key, sibling);
+        }
         return bytes;
     }
 
@@ -64,7 +69,7 @@ final class StateUsage {
     }
 
     private void toggleLarge(StateKey collection) {
-        List<StateKey> next = new ArrayList<>(large);
+        Set<StateKey> next = new TreeSet<>(large);
         if (!next.remove(collection)) next.add(collection);
         large = next;
     }
@@ -89,7 +94,7 @@ final class StateUsage {
     }
 
     /** Returns the {@link #collectionKey} of the few collections that are large. */
-    List<StateKey> largeCollections() {
+    Set<StateKey> largeCollections() {
         return large;
     }
 }

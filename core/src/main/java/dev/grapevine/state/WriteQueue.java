@@ -25,7 +25,7 @@ final class WriteQueue {
     private final ReplicaContext context;
     private final Followers followers;
     private final WriteSpreader spreader;
-    private final CounterCompactor counters;
+    private final CounterWriter counters;
     private final Quotas quotas;
     private final Consumer<Effect<StateMessage>> effects;
     private final ArrayDeque<Queued> queue = new ArrayDeque<>();
@@ -37,7 +37,7 @@ final class WriteQueue {
             ReplicaContext context,
             Followers followers,
             WriteSpreader spreader,
-            CounterCompactor counters,
+            CounterWriter counters,
             Quotas quotas,
             Consumer<Effect<StateMessage>> effects) {
         this.context = context;
@@ -123,7 +123,8 @@ final class WriteQueue {
             update.check();
             return switch (update) {
                 case Write write -> apply(write, isAccepted, ageMillis);
-                case Increment increment -> apply(increment, isAccepted);
+                case Increment increment -> onCounterWritten(counters.add(increment, isAccepted, ageMillis));
+                case StateCommand.DeleteCounter delete -> onCounterWritten(counters.delete(delete.key()));
             };
         } catch (CommandRejectedException e) {
             return new WriteOutcome.Rejected(e.reason(), e.getMessage());
@@ -178,16 +179,8 @@ final class WriteQueue {
                             + SiblingLimit.MAX_BYTES + ": read the key again and merge them");
     }
 
-    private LocalWrite apply(Increment increment, boolean isAccepted) {
-        StateStore store = context.store;
-        StateKey baseKey = CounterState.baseKey(increment.counter(), context.nodeStateOrigin.node());
-
-        long generation = context.nodeStateOrigin.runId();
-        StateKey key = CounterState.keyFor(store, baseKey, generation);
-        Value value = Value.of(CounterState.add(store.get(key), generation, increment.delta()));
-        if (!isAccepted && store.get(key) == null) quotas.require(key, StateUsage.bytes(key, value.size(), false));
-        counters.onIncrement(baseKey);
-        return onApplied(key, context.sharedOrigin, store.put(context.sharedOrigin, key, null, value, 0), value.size());
+    private LocalWrite onCounterWritten(LocalWrite write) {
+        return onApplied(write.key(), write.origin(), write.version(), 2 * Long.BYTES);
     }
 
     private LocalWrite onApplied(StateKey key, Origin origin, long version, int valueBytes) {

@@ -67,14 +67,20 @@ class ConcurrentReadsIT {
 
     @Test
     void aCounterIsExactWhileItsRunsAreFolded() throws Exception {
-        StateKey base = CounterState.baseKey("hits", "a");
         race(
                 generation -> {
-                    StateKey run = CounterState.keyFor(store, base, generation);
-                    store.put(WRITER, run, null, Value.of(CounterState.add(null, generation, 1)), 0);
-                    byte[] folded = CounterState.fold(store, base, generation);
-                    if (folded != null) store.put(WRITER, base, null, Value.of(folded), 0);
-                    CounterState.foldedRuns(store, base).forEach(this::drop);
+                    store.put(
+                            WRITER,
+                            CounterRun.newKey("chits", generation, WRITER, generation),
+                            null,
+                            CounterRun.firstValue(1),
+                            0);
+                    CounterState.Compaction step = CounterState.of(CounterState.entries(store, "chits"))
+                            .getFirst()
+                            .compact(origin -> false, 2);
+                    step.deleted().forEach(this::drop);
+                    CounterRun base = step.base();
+                    if (base != null) base.write(store, WRITER, CounterRun.valueOf(step.ledger()));
                 },
                 finished -> assertThat(CounterState.value(store, "hits")).isBetween(finished, finishedStep.get() + 1));
     }

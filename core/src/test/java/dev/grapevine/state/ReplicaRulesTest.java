@@ -7,6 +7,7 @@ import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -16,16 +17,19 @@ class ReplicaRulesTest {
     private static final Origin WRITER = new Origin("a", 1, true);
 
     @Test
-    void aCounterCountsEachRunOnceWhileFoldedRunsStillExist() {
+    void aCounterOfAnOldDataDirectoryCountsEachRunOnce() {
         StateStore store = new StateStore();
-        StateKey base = CounterState.baseKey("hits", "a");
-        for (int run = 1; run <= 12; run++) {
-            store.put(WRITER, CounterState.keyFor(store, base, run), null, Value.of(CounterState.add(null, run, 1)), 0);
-            byte[] folded = CounterState.fold(store, base, run);
-            if (folded != null) store.put(WRITER, base, null, Value.of(folded), 0);
-            assertThat(CounterState.value(store, "hits")).isEqualTo(run);
-        }
-        assertThat(CounterState.foldedRuns(store, base)).hasSize(4);
+        Map.of(
+                        "a",
+                        new byte[] {2, 10, 1},
+                        "a\0" + 2,
+                        new byte[] {0, 0, 0, 2, 4, 0},
+                        "a\0" + 3,
+                        new byte[] {0, 0, 0, 3, 20, 0},
+                        "b\0" + 1,
+                        new byte[] {0, 0, 0, 1, 100, 0})
+                .forEach((name, value) -> store.put(WRITER, StateKey.shared("chits", name), null, Value.of(value), 0));
+        assertThat(CounterState.value(store, "hits")).isEqualTo(9 + 20 + 100);
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.grapevine.history.StateWorkload.Common;
 import dev.grapevine.history.StateWorkload.Contents;
 import dev.grapevine.history.StateWorkload.Count;
 import dev.grapevine.history.StateWorkload.Counted;
+import dev.grapevine.history.StateWorkload.Delete;
 import dev.grapevine.history.StateWorkload.Merge;
 import dev.grapevine.history.StateWorkload.Put;
 import dev.grapevine.history.StateWorkload.Reach;
@@ -15,6 +16,7 @@ import dev.grapevine.history.StateWorkload.Read;
 import dev.grapevine.history.StateWorkload.Ready;
 import dev.grapevine.history.StateWorkload.Remove;
 import dev.grapevine.history.StateWorkload.Replicated;
+import dev.grapevine.history.StateWorkload.Residue;
 import dev.grapevine.history.StateWorkload.Saw;
 import dev.grapevine.history.StateWorkload.Told;
 import java.util.Collections;
@@ -39,12 +41,16 @@ final class StateInvariants {
             new Invariant("later-write-wins", StateInvariants::laterWriteWins),
             new Invariant("values-do-not-vanish", StateInvariants::valuesDoNotVanish),
             new Invariant("counted-once", StateInvariants::countedOnce),
+            new Invariant("deleted-counts-stay-deleted", StateInvariants::deletedCountsStayDeleted),
+            new Invariant("expiry-leaves-nothing", StateInvariants::expiryLeavesNothing),
             new Invariant("observed-remove", StateInvariants::observedRemove),
             new Invariant("siblings-kept", StateInvariants::siblingsKept),
             new Invariant("listener-gets-latest", StateInvariants::listenerGetsLatest),
             new Invariant("replication-is-true", StateInvariants::replicationIsTrue),
             new Invariant("failed-members-block-nobody", StateInvariants::failedMembersBlockNobody),
             new Invariant("writes-do-not-wait", StateInvariants::writesDoNotWait));
+
+    private static final double SPREAD_SECONDS = 2;
 
     private StateInvariants() {}
 
@@ -166,11 +172,43 @@ final class StateInvariants {
             checks.require((bits & ~invoked) == 0, read, counter, () -> "more than the sum of all changes");
             if (read.instance().isRunning()) required.merge(counter, bits, (a, b) -> a | b);
         }
+        for (Event<Delete> delete : history.events(Delete.class))
+            for (Event<Count> count : history.events(Count.class))
+                if (count.fact().counter().equals(delete.fact().counter()) && !follows(history, count, delete))
+                    required.computeIfPresent(
+                            count.fact().counter(),
+                            (counter, bits) -> bits & ~count.fact().delta());
         for (Event<Contents> end : history.events(Contents.class))
             required.forEach((counter, bits) -> {
                 long lacking = bits & ~Math.abs(end.fact().counters().get(counter));
                 checks.require(lacking == 0, end, counter, () -> counter + " lacks changes that sum to " + lacking);
             });
+    }
+
+    /** Returns whether a change was certainly made by a member that had the delete. */
+    private static boolean follows(History history, Event<Count> count, Event<Delete> delete) {
+        if (count.instance() == delete.instance()) return count.at() > delete.at();
+        double since = count.at() - SPREAD_SECONDS;
+        return since > delete.at() && delete.instance().isRunning() && history.isHealthy(since, count.at());
+    }
+
+    private static void deletedCountsStayDeleted(History history, Checks checks) {
+        for (Call<Delete> delete : ofSurvivors(history, Delete.class))
+            for (Event<Contents> end : history.events(Contents.class)) {
+                String counter = delete.operation.counter();
+                long revived = delete.operation.value() & end.fact().counters().get(counter);
+                checks.require(
+                        revived == 0,
+                        delete.invocation,
+                        counter,
+                        () -> end.instance() + " still counts changes that sum to " + revived);
+            }
+    }
+
+    private static void expiryLeavesNothing(History history, Checks checks) {
+        for (Event<Residue> end : history.events(Residue.class))
+            checks.require(
+                    end.fact().bytes() == 0, end, "Expiring", () -> end.fact().bytes() + " bytes are left");
     }
 
     private static void observedRemove(History history, Checks checks) {

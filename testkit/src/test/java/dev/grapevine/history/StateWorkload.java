@@ -4,9 +4,12 @@ import dev.grapevine.Codec;
 import dev.grapevine.LwwMap;
 import dev.grapevine.MultiValueMap;
 import dev.grapevine.ORSet;
+import dev.grapevine.PNCounter;
+import dev.grapevine.ReplicatedState;
 import dev.grapevine.ReplicationResult;
 import dev.grapevine.WriteResult;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
@@ -26,6 +30,10 @@ final class StateWorkload implements Workload {
     private static final List<String> REGISTERS = List.of("r0", "r1", "r2");
     private static final List<String> CARTS = List.of("cart0", "cart1");
     private static final int COUNTER_BITS = 40;
+    private static final int CHANGES_PER_DELETE = 13;
+    private static final String DELETED = "deleted_";
+    private static final String EXPIRING = "expiring";
+    private static final Duration TIME_TO_LIVE = Duration.ofSeconds(5);
 
     /** Writes a new key of the ledger. */
     record Append(String key, int bytes) {}
@@ -57,6 +65,15 @@ final class StateWorkload implements Workload {
 
     record Counted(String counter, long value) {}
 
+    /** Deletes a counter that had this value just before. */
+    record Delete(String counter, long value) {}
+
+    /** Changes a counter and adds to a set, both with a time to live. */
+    record Expiring() {}
+
+    /** What these two take at the end. */
+    record Residue(long bytes) {}
+
     record Add(String element) {}
 
     /** Removes an element that the replica contains. */
@@ -82,6 +99,7 @@ final class StateWorkload implements Workload {
     private final RandomGenerator random;
     private final Map<String, Integer> changes = new TreeMap<>(); // by counter
     private int values;
+    private int deletableChanges;
     private boolean isBig;
 
     StateWorkload(Cluster cluster) {
@@ -153,6 +171,8 @@ final class StateWorkload implements Workload {
     @Override
     public void finish(Instance instance) {
         read(instance);
+        if (!cluster.plan.faults().contains(FaultKind.CLOCK_JUMP))
+            history.add(instance, new Residue(instance.node.state().status().usedBytes(EXPIRING)));
         Set<String> siblings = new TreeSet<>();
         for (String cart : CARTS) siblings.addAll(carts(instance).get(cart).values());
         Set<String> elements = instance.node.state().set("set", Codec.STRING).elements();
@@ -194,20 +214,47 @@ final class StateWorkload implements Workload {
 
     private void count(Instance instance) {
         int group = instance.host % 3;
+        count(instance, "c" + group + "_", group == 2 ? -1 : 1);
+        count(instance, "all_", 1); // has enough writers to be folded
+        countOrDelete(instance);
+        ReplicatedState state = instance.node.state();
+        history.call(
+                instance,
+                new Expiring(),
+                () -> CompletableFuture.allOf(
+                        state.counter(EXPIRING).add(1, TIME_TO_LIVE),
+                        state.set(EXPIRING, Codec.STRING).add("e", TIME_TO_LIVE)));
+        history.call(
+                instance,
+                new Add("common"),
+                () -> state.set("set", Codec.STRING).add("common"));
+    }
+
+    private void count(Instance instance, String prefix, int sign) {
         int round = 0;
-        while (changes.getOrDefault("c" + group + "_" + round, 0) == COUNTER_BITS) round++;
-        String counter = "c" + group + "_" + round;
-        long bit = 1L << (changes.merge(counter, 1, Integer::sum) - 1);
-        long delta = group == 2 ? -bit : bit;
+        while (changes.getOrDefault(prefix + round, 0) == COUNTER_BITS) round++;
+        String counter = prefix + round;
+        long delta = sign * (1L << (changes.merge(counter, 1, Integer::sum) - 1));
         history.call(
                 instance,
                 new Count(counter, delta),
                 () -> instance.node.state().counter(counter).add(delta));
     }
 
+    private void countOrDelete(Instance instance) {
+        String name = DELETED + deletableChanges / COUNTER_BITS;
+        if (++deletableChanges % CHANGES_PER_DELETE == 0) {
+            PNCounter counter = instance.node.state().counter(name);
+            history.call(instance, new Delete(name, counter.value()), counter::delete);
+        }
+        count(instance, DELETED, 1);
+    }
+
     private void changeSet(Instance instance) {
         ORSet<String> set = instance.node.state().set("set", Codec.STRING);
-        List<String> present = List.copyOf(set.elements());
+        List<String> present = set.elements().stream()
+                .filter(element -> !element.equals("common"))
+                .toList();
         if (present.isEmpty() || random.nextInt(3) > 0) {
             String element = "v" + values++;
             history.call(instance, new Add(element), () -> set.add(element));
