@@ -30,9 +30,7 @@ final class PeriodicTask implements Subscription {
 
     private void schedule() {
         if (hasEnded()) return;
-        driver.<Boolean>promise()
-                .completeOnTimeout(true, delayNanos, TimeUnit.NANOSECONDS)
-                .thenRun(() -> driver.listenerExecutor().execute(this::run));
+        driver.delay(delayNanos).thenRun(() -> driver.listenerExecutor().execute(this::run));
     }
 
     private void run() {

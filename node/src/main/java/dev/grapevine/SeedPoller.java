@@ -184,15 +184,14 @@ final class SeedPoller {
 
     /** Waits one interval at a time, so that a node that loses its large cluster polls again soon. */
     private synchronized void pause(int intervals, int elapsed) {
-        pause = driver.promise();
-        pause.completeOnTimeout(null, nextPauseNanos(), TimeUnit.NANOSECONDS)
-                .thenRunAsync(
-                        () -> {
-                            if (hasStopped()) return;
-                            if (elapsed < Math.min(intervals, intervals())) pause(intervals, elapsed + 1);
-                            else poll();
-                        },
-                        driver.executor());
+        pause = driver.delay(nextPauseNanos());
+        pause.thenRunAsync(
+                () -> {
+                    if (hasStopped()) return;
+                    if (elapsed < Math.min(intervals, intervals())) pause(intervals, elapsed + 1);
+                    else poll();
+                },
+                driver.executor());
     }
 
     private synchronized long nextPauseNanos() {

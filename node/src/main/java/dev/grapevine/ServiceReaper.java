@@ -103,11 +103,9 @@ final class ServiceReaper {
         long atNanos = driver.nowNanos() + nanos;
         if (node.isClosed() || scheduled != null && scheduled.atNanos() <= atNanos) return;
         if (scheduled != null) scheduled.timer().cancel(false);
-        ScheduledCheck check = new ScheduledCheck(atNanos, driver.promise());
+        ScheduledCheck check = new ScheduledCheck(atNanos, driver.delay(nanos));
         checks.put(owner, check);
-        check.timer()
-                .completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS)
-                .thenRunAsync(() -> runCheck(owner, check), driver.executor());
+        check.timer().thenRunAsync(() -> runCheck(owner, check), driver.executor());
     }
 
     private void runCheck(String owner, ScheduledCheck check) {

@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -108,8 +107,7 @@ public final class ServiceRegistry {
 
     /** Schedules the removal of services restored from disk that this process does not register again. */
     static void scheduleRestartCleanup(Grapevine node, Driver driver) {
-        driver.<Void>promise()
-                .completeOnTimeout(null, RESTART_GRACE_NANOS, TimeUnit.NANOSECONDS)
+        driver.delay(RESTART_GRACE_NANOS)
                 .thenRunAsync(() -> node.services().removeStaleRegistrations(), driver.executor());
     }
 

@@ -2,13 +2,17 @@ package dev.grapevine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.core.RejectionReason;
+import java.lang.ref.WeakReference;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Another thread can always be a moment too late for {@code close()}. */
 class ClosedNodeIT {
@@ -49,6 +53,21 @@ class ClosedNodeIT {
                             RejectedException.class, e -> assertThat(e.reason()).isEqualTo(RejectionReason.CLOSED));
         } finally {
             released.complete(null);
+        }
+    }
+
+    @Test
+    void noTimerKeepsAClosedNodeOnTheHeap(@TempDir Path directory) {
+        WeakReference<Grapevine> closed = startAndClose(directory);
+        await().atMost(Duration.ofSeconds(30)).until(() -> {
+            System.gc();
+            return closed.refersTo(null);
+        });
+    }
+
+    private static WeakReference<Grapevine> startAndClose(Path directory) {
+        try (Grapevine node = Grapevine.builder("a").dataDirectory(directory).start()) {
+            return new WeakReference<>(node);
         }
     }
 }

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -150,6 +151,11 @@ public interface Driver extends AutoCloseable {
 
     /** Returns a new incomplete future on this driver's clock. */
     <T> CompletableFuture<T> promise();
+
+    /** Returns a future that completes after this time. It may be cancelled when the driver closes. */
+    default CompletableFuture<Void> delay(long nanos) {
+        return this.<Void>promise().completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS);
+    }
 
     /**
      * Completes a {@link #promise} from a thread that must not run its dependent stages, such as the event loop. Never blocks.

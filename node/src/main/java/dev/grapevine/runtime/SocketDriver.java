@@ -6,8 +6,10 @@ import dev.grapevine.core.RejectionReason;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -30,6 +32,7 @@ public final class SocketDriver implements Driver {
     private final ChangeNotifier signal;
     private final AtomicInteger queuedCommands = new AtomicInteger();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private final Set<CompletableFuture<Void>> delays = ConcurrentHashMap.newKeySet();
     private final AtomicReference<@Nullable EventLoopPool> pool = new AtomicReference<>();
 
     SocketDriver(
@@ -260,6 +263,17 @@ public final class SocketDriver implements Driver {
         }
     }
 
+    // A timer that outlived its node would keep all of the node's state on the heap.
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // the action does not throw
+    public CompletableFuture<Void> delay(long nanos) {
+        CompletableFuture<Void> delay = Driver.super.delay(nanos);
+        delays.add(delay);
+        delay.whenComplete((done, cancelled) -> delays.remove(delay));
+        if (closed.isDone()) delay.cancel(false);
+        return delay;
+    }
+
     @Override
     public CompletableFuture<Void> closed() {
         return closed; // not a copy, since each copy would leak until the driver closes
@@ -289,5 +303,6 @@ public final class SocketDriver implements Driver {
     void onClosed() {
         signal.end();
         closed.complete(null);
+        delays.forEach(delay -> delay.cancel(false));
     }
 }

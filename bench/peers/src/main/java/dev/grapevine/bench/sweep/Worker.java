@@ -24,7 +24,6 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class Worker {
     static final JsonMapper JSON = new JsonMapper();
-    private static final int SMALL_CLUSTER = 12;
 
     private Worker() {}
 
@@ -39,15 +38,13 @@ final class Worker {
         Load load = Load.prepare(trial, nodes);
         perSecond(load, trial.get(Parameter.CALLERS), trial.warmUpMillis());
         double perSecond = perSecond(load, trial.get(Parameter.CALLERS), trial.measureMillis());
-        // A small cluster leaves during the next trial: that takes longer than a trial, but is nearly all waiting.
-        Thread stopping = Thread.ofPlatform().start(() -> stop(nodes, data));
-        if (nodes.size() > SMALL_CLUSTER) stopping.join();
+        stop(nodes, data);
         return perSecond;
     }
 
     private static void stop(List<Grapevine> nodes, Path data) {
-        nodes.forEach(Grapevine::leave);
-        nodes.forEach(Grapevine::close);
+        nodes.forEach(Grapevine::kill); // a leave takes longer than a trial
+
         try (Stream<Path> files = Files.walk(data)) {
             for (Path file : files.toList().reversed()) Files.delete(file);
         } catch (IOException e) {
@@ -59,7 +56,7 @@ final class Worker {
         List<Grapevine> nodes = new ArrayList<>();
         for (int i = 0; i < trial.get(Parameter.MEMBERS); i++) {
             Grapevine.Builder builder = Grapevine.builder("m" + i).bind("127.0.0.1:0");
-            builder.cluster(data.getFileName().toString()); // a leaving cluster may still send to this port
+
             if (i > 0) builder.seeds("127.0.0.1:" + nodes.getFirst().port());
             if (trial.series().hasDataDirectory()) builder.dataDirectory(data.resolve("m" + i));
             nodes.add(builder.start());
