@@ -15,5 +15,6 @@ module dev.grapevine.sim {
     exports dev.grapevine.sim.replay to
             dev.grapevine.cli;
     exports dev.grapevine.sim.scenario to
-            dev.grapevine.cli;
+            dev.grapevine.cli,
+            dev.grapevine.testkit;
 }

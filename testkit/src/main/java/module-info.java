@@ -7,4 +7,5 @@ module dev.grapevine.testkit {
     requires static transitive org.jspecify;
 
     exports dev.grapevine.testkit;
+    exports dev.grapevine.testkit.podlife;
 }

@@ -95,6 +95,7 @@ final class HealthMonitor {
     private @Nullable Reason disconnected(Membership membership) {
         String blocker = membership.coldStartBlocker();
         if (!blocker.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(blocker);
+        if (membership.isQuarantined()) return HealthReasons.QUARANTINED;
         if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
         if (membership.isJoining()) return HealthReasons.NOT_JOINED;
         return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;

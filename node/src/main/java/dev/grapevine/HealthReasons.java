@@ -26,6 +26,10 @@ final class HealthReasons {
             Kind.ISOLATED,
             "no other member responds: check the network, or force the members to leave if they are gone for good");
 
+    static final Reason QUARANTINED = of(
+            Kind.ISOLATED,
+            "it was declared failed repeatedly, and rejoins once it has been steady for a while: look for pauses and packet loss");
+
     private static final int MAX_NAMES = 5;
 
     private HealthReasons() {}

@@ -33,7 +33,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness) {
         NAME_CONFLICT,
         /** The node has seeds or a seed provider, and no seed has ever responded, or only other newcomers. */
         NOT_JOINED,
-        /** The node was in a cluster, and no member responds any more. */
+        /** The node was in a cluster, and no member responds any more, or it has quarantined itself after flapping. */
         ISOLATED,
         /** The replicated state does not fit this node's heap, so the node lacks part of it. */
         STATE_OVERFLOW,

@@ -20,7 +20,8 @@ final class FlapDamper {
     private static final int MAX_REFUTATIONS = 3; // within REFUTATION_WINDOW_INTERVALS
     private static final int REFUTATION_WINDOW_INTERVALS = 30;
     private static final int MAX_HISTORY = 16;
-    private static final int HOLD_DOWN_INTERVALS = 30;
+    private static final int HOLD_DOWN_INTERVALS = 20; // so that a member is back within 30 s of its fault's end
+
     private static final int HOLD_DOWN_ACKS =
             20; // elapsed time alone is weak evidence, because a degraded node probes rarely
     private static final int MAX_DOUBLINGS = 4;

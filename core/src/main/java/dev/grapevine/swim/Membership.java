@@ -456,6 +456,11 @@ public final class Membership {
                 : OptionalDouble.of(state.phiAccrual.phi(context.nowNanos));
     }
 
+    /** Returns whether this node stays out of the cluster for now, because it has flapped. */
+    public boolean isQuarantined() {
+        return context.flapDamper.isQuarantined();
+    }
+
     /** Returns whether this node is leaving. */
     public boolean isLeaving() {
         return leaving;

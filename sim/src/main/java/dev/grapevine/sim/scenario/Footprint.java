@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Estimates a machine's heap usage by walking its object graph, excluding objects that all machines share. */
-final class Footprint {
+public final class Footprint {
     private static final int OBJECT_BYTES = 32;
     private static final Set<Class<?>> SHARED = Set.of(Effects.class, NodeSettings.class, Envelope.class);
 
@@ -29,7 +29,8 @@ final class Footprint {
 
     private Footprint() {}
 
-    static long of(@Nullable Object machine) {
+    /** Returns the estimated bytes. */
+    public static long of(@Nullable Object machine) {
         return byClass(machine).values().stream().mapToLong(Long::longValue).sum();
     }
 
