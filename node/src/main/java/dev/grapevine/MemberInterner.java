@@ -1,22 +1,22 @@
 package dev.grapevine;
 
 import dev.grapevine.membership.Member;
-import java.util.HashMap;
+import java.lang.ref.WeakReference;
 import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.function.UnaryOperator;
 
 /** Interns {@link Member} objects across the nodes of one event loop, so that N nodes do not keep N copies. */
 final class MemberInterner implements UnaryOperator<Member> {
-    private static final int MAX_SIZE = 65_536; // bounded, since names come from the network
-
-    private final Map<String, Member> latest = new HashMap<>();
+    // Weak, or every pod that ever lived would stay here.
+    private final Map<Member, WeakReference<Member>> interned = new WeakHashMap<>();
 
     @Override
     public Member apply(Member member) {
-        Member cached = latest.get(member.name());
-        if (cached != null && cached.equals(member)) return cached;
-        if (latest.size() >= MAX_SIZE) latest.clear();
-        latest.put(member.name(), member);
+        WeakReference<Member> reference = interned.get(member);
+        Member cached = reference == null ? null : reference.get();
+        if (cached != null) return cached;
+        interned.put(member, new WeakReference<>(member));
         return member;
     }
 }

@@ -93,6 +93,7 @@ final class SeedDiscovery implements SeedPoller.Host {
         SortedSet<String> running = new TreeSet<>();
         boolean isComplete = true;
         boolean isCurrent = true;
+        boolean coversAll = false;
         for (SeedPoller poller : pollers) {
             isCurrent &= poller.isCurrent();
             Listing listing = poller.listing();
@@ -100,16 +101,19 @@ final class SeedDiscovery implements SeedPoller.Host {
             if (listing == null) continue;
             union.addAll(listing.seeds());
             ready.addAll(listing.ready());
-            if (listing.isComplete()) running.addAll(listing.seeds());
+            coversAll |= listing.coverage() == SeedProvider.Coverage.ALL_MEMBERS;
+            if (listing.coverage() != SeedProvider.Coverage.SAMPLE) running.addAll(listing.seeds());
         }
         ProvideSeeds command = new ProvideSeeds(
                 List.copyOf(union),
                 List.copyOf(ready),
                 List.copyOf(running),
+                coversAll,
                 isComplete,
                 isCurrent,
                 coldStartTimeoutNanos);
-        if (!command.equals(submitted)) driver.submit(() -> command, result -> {});
+        // That the listing is unchanged is news about the members that have failed since.
+        if (coversAll || !command.equals(submitted)) driver.submit(() -> command, result -> {});
         submitted = command;
     }
 

@@ -86,7 +86,7 @@ final class SeedPoller {
      */
     synchronized void pollSoon() {
         Listing last = listing;
-        if (last == null || !last.isComplete() || !isCurrent || intervals() > 1) return;
+        if (last == null || last.coverage() == SeedProvider.Coverage.SAMPLE || !isCurrent || intervals() > 1) return;
         isPollDue = true;
         if (pause != null) pause.completeOnTimeout(null, intervalNanos / MEMBERS_PER_INTERVAL, TimeUnit.NANOSECONDS);
     }
@@ -161,7 +161,7 @@ final class SeedPoller {
                             .map(String::strip)
                             .filter(Set.copyOf(valid)::contains)
                             .toList(),
-                    found.isComplete());
+                    found.coverage());
         if (error != null) report("returned an unusable entry: " + error);
         else report(valid.isEmpty() ? "lists no seeds" : null);
     }

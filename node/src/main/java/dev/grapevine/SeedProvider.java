@@ -24,15 +24,34 @@ public interface SeedProvider {
      */
     record Context(String cluster, String name, Address address, Duration interval, boolean isReady) {}
 
+    /** Which processes a {@link Listing} has. Only a failed member is ever removed, and only by a node that is listed itself. */
+    enum Coverage {
+        /** A running process may drop out, as from a list of healthy instances. It removes nobody. */
+        SAMPLE,
+        /** A process that was listed stays so while it runs. A failed member that has dropped out is gone for good. */
+        SOME_MEMBERS,
+        /** Every running process is listed. Any failed member that is not is gone for good, unless unlisted members are seen running. */
+        ALL_MEMBERS
+    }
+
     /**
      * What a registry knows about the processes of a cluster.
      *
      * @param seeds as {@link SeedProvider#seeds} returns them
      * @param ready those of the seeds that serve traffic. A node does not assume a cold start while it cannot join one
-     * @param isComplete whether a process stays among the seeds for as long as it runs. A failed member whose address
-     *     such a listing has dropped is then gone for good. False for a sample, or a list of healthy instances
+     * @param coverage what it means that a member is not among the seeds
      */
-    record Listing(List<String> seeds, List<String> ready, boolean isComplete) {
+    record Listing(List<String> seeds, List<String> ready, Coverage coverage) {
+        /** Creates a listing of {@link Coverage#ALL_MEMBERS}, or else a {@link Coverage#SAMPLE}. */
+        public Listing(List<String> seeds, List<String> ready, boolean isComplete) {
+            this(seeds, ready, isComplete ? Coverage.ALL_MEMBERS : Coverage.SAMPLE);
+        }
+
+        /** Returns whether it is more than a sample. */
+        public boolean isComplete() {
+            return coverage != Coverage.SAMPLE;
+        }
+
         public Listing {
             seeds = List.copyOf(seeds);
             ready = List.copyOf(ready);
@@ -49,13 +68,13 @@ public interface SeedProvider {
     List<String> seeds(Context node) throws Exception;
 
     /**
-     * Returns the seeds and what else the registry knows; this is what a node calls. By default the {@link #seeds} count
-     * as complete, and none as ready.
+     * Returns the seeds and what else the registry knows; this is what a node calls. By default the {@link #seeds} cover
+     * {@link Coverage#SOME_MEMBERS}, and none is known to be ready.
      *
      * @throws Exception as {@link #seeds} does
      */
     default Listing list(Context node) throws Exception {
-        return new Listing(Objects.requireNonNull(seeds(node), "it returned null"), List.of(), true);
+        return new Listing(Objects.requireNonNull(seeds(node), "it returned null"), List.of(), Coverage.SOME_MEMBERS);
     }
 
     /**

@@ -16,6 +16,9 @@ import java.util.Set;
  * since a force-deleted pod may run on. Like any member that left, such a process can refute it and return.
  */
 final class Departures {
+    /** A member that runs unlisted for longer is no deleted pod that is shutting down. */
+    private static final long MAX_TERMINATION_NANOS = 60_000_000_000L;
+
     private final MembershipContext context;
     private final MemberList memberList;
     private final Map<String, Address> unlisted = new LinkedHashMap<>(); // by name; they are gone once they fail
@@ -26,22 +29,25 @@ final class Departures {
         this.memberList = memberList;
     }
 
-    /** Handles a complete listing that includes this node. It may cover only some of the cluster's applications. */
-    void onListing(Set<Address> next) {
-        Set<Address> before = listed;
-        listed = next;
-        if (next.containsAll(before)) return;
-        List<Member> unheard = new ArrayList<>();
-        boolean coversCluster = true;
+    /**
+     * Handles a fresh listing that includes this node.
+     *
+     * @param coversAll whether it should have all members. It may still lack another application of the cluster
+     */
+    void onListing(Set<Address> next, boolean coversAll) {
+        List<MemberState> neverListed = new ArrayList<>();
         for (int row = 0; row < context.table.size(); row++) {
             Member member = context.table.member(row);
             if (row == context.self.row || member.status() == Status.LEFT || isIn(next, member)) continue;
-            if (isIn(before, member)) unlisted.put(member.name(), member.address());
-            else if (context.table.state(row).ackedNanos < 0) unheard.add(member);
-            else coversCluster &= unlisted.containsKey(member.name());
+            if (isIn(listed, member)) unlisted.put(member.name(), member.address());
+            else if (coversAll && !unlisted.containsKey(member.name())) neverListed.add(context.table.state(row));
         }
-        // These ended before this node's first listing, and those who saw them listed may have ended since.
-        if (coversCluster) for (Member member : unheard) unlisted.put(member.name(), member.address());
+        listed = next;
+        for (MemberState state : neverListed) state.unlistedNanos = Math.min(state.unlistedNanos, context.nowNanos);
+        if (neverListed.stream()
+                .noneMatch(state ->
+                        state.member.isLive() || state.sinceNanos() - state.unlistedNanos > MAX_TERMINATION_NANOS))
+            for (MemberState state : neverListed) memberList.remove(state, "", Cause.UNLISTED);
     }
 
     private static boolean isIn(Set<Address> addresses, Member member) {

@@ -62,6 +62,7 @@ public sealed interface MemberCommand extends Command {
      *
      * @param ready those of them that serve traffic
      * @param running those of them that stay listed for as long as they run
+     * @param coversAll whether those are meant to be all members
      * @param isComplete whether every provider has answered at least once
      * @param isCurrent whether every provider has answered its last poll
      * @param coldStartTimeoutNanos how long the seeds of the first complete list may stay silent before they count as down
@@ -70,6 +71,7 @@ public sealed interface MemberCommand extends Command {
             List<String> seeds,
             List<String> ready,
             List<String> running,
+            boolean coversAll,
             boolean isComplete,
             boolean isCurrent,
             long coldStartTimeoutNanos)

@@ -24,6 +24,9 @@ final class MemberState {
     long ackedNanos = -1;
     /** When the member last refuted a suspicion or returned, nanoseconds; far in the past if never. */
     long refutedNanos = Long.MIN_VALUE / 2;
+    /** When a listing that should have all members first lacked it. */
+    long unlistedNanos = Long.MAX_VALUE;
+
     /** Null unless phi accrual is enabled. */
     @Nullable
     PhiAccrual phiAccrual;

@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -26,7 +26,7 @@ final class ProvidedSeeds {
     private final Set<Address> responded = new HashSet<>(); // only with a partial view
     private List<SeedName> ready = List.of();
     private List<SeedName> running = List.of();
-    private Consumer<Set<Address>> listingListener = addresses -> {};
+    private BiConsumer<Set<Address>, Boolean> listingListener = (addresses, coversAll) -> {};
     private boolean isCurrent;
     private boolean hasUnjoinedReadySeed; // as of the last list or retry, while seeds were awaited
     private boolean isInUse;
@@ -39,7 +39,7 @@ final class ProvidedSeeds {
         this.context = context;
     }
 
-    void onListing(Consumer<Set<Address>> listener) {
+    void onListing(BiConsumer<Set<Address>, Boolean> listener) {
         listingListener = listener;
     }
 
@@ -60,6 +60,7 @@ final class ProvidedSeeds {
         for (SeedName name : names)
             if (seeds.putIfAbsent(name, name.literal()) == null) hasNewSeed |= isUnjoined(name.literal());
         index();
+        publishListing(command.coversAll() && isCurrent && running.stream().noneMatch(SeedName::needsResolving));
         // A newcomer finds a large cluster by itself, and must not be contacted by all its members.
         boolean isUrgent = hasNewSeed && context.table.live() <= (context.settings.partialView() ? 1 : SMALL_CLUSTER);
         if (isUrgent) attempts = 0;
@@ -73,9 +74,12 @@ final class ProvidedSeeds {
         ownAddresses.retainAll(listed);
         responded.retainAll(listed);
         checkReadySeeds();
+    }
+
+    private void publishListing(boolean coversAll) {
         Set<Address> runningAt = new HashSet<>();
         for (SeedName name : running) runningAt.addAll(addresses(name));
-        if (runningAt.stream().anyMatch(this::isOwn)) listingListener.accept(runningAt);
+        if (runningAt.stream().anyMatch(this::isOwn)) listingListener.accept(runningAt, coversAll);
     }
 
     private List<Address> addresses(SeedName name) {
@@ -177,7 +181,10 @@ final class ProvidedSeeds {
         SeedName name = new SeedName(host, port, List.of());
         if (!seeds.containsKey(name)) return;
         noteIfAccountedFor();
-        if (!sorted.equals(seeds.put(name, sorted))) index();
+        if (!sorted.equals(seeds.put(name, sorted))) {
+            index();
+            publishListing(false);
+        }
         contact(sorted);
     }
 

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /**
  * Joins the cluster through the configured seeds, retrying indefinitely with backoff.
@@ -172,8 +172,8 @@ final class SeedList {
                 hasJoined());
     }
 
-    /** Passes on the addresses of each complete listing that includes this node. */
-    void onListing(Consumer<Set<Address>> listener) {
+    /** Passes on the addresses of each complete listing that includes this node, and whether it should have all members. */
+    void onListing(BiConsumer<Set<Address>, Boolean> listener) {
         provided.onListing(listener);
     }
 

@@ -23,7 +23,7 @@ class SeedDiscoveryTest {
     private final DrivenNode node = DrivenNode.withPeers(0);
 
     private static MemberCommand provide(String seed) {
-        return new MemberCommand.ProvideSeeds(List.of(seed), List.of(), List.of(), true, true, COLD_START);
+        return new MemberCommand.ProvideSeeds(List.of(seed), List.of(), List.of(), false, true, true, COLD_START);
     }
 
     private void join(int seed) {

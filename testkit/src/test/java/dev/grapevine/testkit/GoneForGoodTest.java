@@ -12,7 +12,6 @@ import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
 import dev.grapevine.transport.TransportMode;
-import io.javalin.http.Context;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,10 +90,25 @@ class GoneForGoodTest {
     }
 
     @Test
-    void aListingSaysNothingAboutMembersThatItNeverCovered() {
-        cluster.seedProvider(node -> addresses(
-                cluster.up().stream().filter(up -> !up.name().equals("node-2")).toList()));
-        run(30);
+    void aMemberThatWasDeletedBeforeThisNodeFirstAskedIsGoneOnceItFails() {
+        cluster.seedProvider(provider(() -> new SeedProvider.Listing(
+                addresses(cluster.nodes().subList(0, 2)), List.of(), SeedProvider.Coverage.ALL_MEMBERS)));
+        run(10);
+        cluster.crash(2);
+        run(15);
+        assertThat(latest("node-2").status()).isEqualTo(Status.LEFT);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SOME_MEMBERS,3", "ALL_MEMBERS,90"})
+    void aListingSaysNothingAboutAnotherApplication(SeedProvider.Coverage coverage, int seconds) {
+        cluster.seedProvider(provider(() -> new SeedProvider.Listing(
+                addresses(cluster.up().stream()
+                        .filter(up -> !up.name().equals("node-2"))
+                        .toList()),
+                List.of(),
+                coverage)));
+        run(seconds);
         cluster.crash(1);
         cluster.partition(2);
         run(60);
@@ -104,7 +118,8 @@ class GoneForGoodTest {
 
     @Test
     void anIncompleteListingRemovesNobody() {
-        cluster.seedProvider(provider(() -> new SeedProvider.Listing(addresses(cluster.up()), List.of(), false)));
+        cluster.seedProvider(provider(
+                () -> new SeedProvider.Listing(addresses(cluster.up()), List.of(), SeedProvider.Coverage.SAMPLE)));
         run(30);
         cluster.crash(2);
         run(60);
@@ -151,7 +166,7 @@ class GoneForGoodTest {
                         .limit(3)
                         .filter(node -> !node.isClosed())
                         .toList()),
-                true)));
+                SeedProvider.Coverage.ALL_MEMBERS)));
         run(10);
         cluster.partition(0, 1, 2);
         assertNoColdStartUntilTheOldPodsStop(

@@ -14,6 +14,7 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Estimates a machine's heap usage by walking its object graph, excluding objects that all machines share. */
@@ -43,7 +44,11 @@ public final class Footprint {
     }
 
     private void add(@Nullable Object object, String owner) {
-        if (object == null || object instanceof Enum || object instanceof Class || !seen.add(object)) return;
+        if (object == null
+                || object instanceof Enum
+                || object instanceof Class
+                || object instanceof WeakHashMap
+                || !seen.add(object)) return;
         pending.add(new Reference(object, owner));
     }
 

@@ -3,12 +3,10 @@ package dev.grapevine.testkit.podlife;
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
-import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Partition;
 import dev.grapevine.testkit.InMemoryArbiter;
 import dev.grapevine.testkit.SimulatedCluster;
-import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -201,7 +199,8 @@ final class Platform implements SeedProvider {
     public Listing list(Context node) throws IOException {
         if (apiOutages > 0 || pods.stream().anyMatch(pod -> pod.name.equals(node.name()) && !pod.worker.reachesApi()))
             throw new IOException("the API server is unreachable");
-        return new Listing(addresses(pod -> pod.hasStarted), addresses(pod -> pod.isReportedReady), true);
+        return new Listing(
+                addresses(pod -> pod.hasStarted), addresses(pod -> pod.isReportedReady), Coverage.ALL_MEMBERS);
     }
 
     private List<String> addresses(Predicate<Pod> filter) {
