@@ -10,6 +10,8 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-caffeine</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-agent</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf-agent</artifactId></dependency>

@@ -31,6 +31,8 @@ final class RingRegistry {
     private static final long HANDOFF_TIMEOUT_SECONDS = 60; // for work on revoked keys to finish
     private static final long LOG_DELAY_SECONDS = 6; // longer than a cold start or a failover
 
+    private static final long ARBITER_LOG_DELAY_SECONDS = 13; // a cold start then waits out a challenge
+
     private final String node;
     private final Driver driver;
     private final @Nullable NodeStore store;
@@ -168,7 +170,8 @@ final class RingRegistry {
         List<String> before = problems(ring);
         driver.executor()
                 .execute(() -> driver.<Void>promise()
-                        .completeOnTimeout(null, LOG_DELAY_SECONDS, TimeUnit.SECONDS)
+                        .completeOnTimeout(
+                                null, arbiter == null ? LOG_DELAY_SECONDS : ARBITER_LOG_DELAY_SECONDS, TimeUnit.SECONDS)
                         .thenRunAsync(() -> log(ring, before), driver.executor()));
     }
 

@@ -36,7 +36,9 @@ final class SeedPoller {
     private static final long FIRST_PAUSE_NANOS = 500_000_000;
     private static final long WARN_INTERVAL_NANOS = 60_000_000_000L;
     private static final int MAX_CALLS = 4; // including those that ignore their interrupt
-    private static final int MEMBERS_PER_INTERVAL = 10;
+    private static final int MEMBERS_PER_INTERVAL =
+            40; // where polls renew a registration, a crash shows only after several
+    private static final int SMALL_CLUSTER = 10;
     private static final int MAX_INTERVALS = 30;
 
     private final SeedProvider provider;
@@ -86,9 +88,12 @@ final class SeedPoller {
      */
     synchronized void pollSoon() {
         Listing last = listing;
-        if (last == null || last.coverage() == SeedProvider.Coverage.SAMPLE || !isCurrent || intervals() > 1) return;
+        if (last == null
+                || last.coverage() == SeedProvider.Coverage.SAMPLE
+                || !isCurrent
+                || host.liveMembers() > SMALL_CLUSTER) return;
         isPollDue = true;
-        if (pause != null) pause.completeOnTimeout(null, intervalNanos / MEMBERS_PER_INTERVAL, TimeUnit.NANOSECONDS);
+        if (pause != null) pause.completeOnTimeout(null, intervalNanos / SMALL_CLUSTER, TimeUnit.NANOSECONDS);
     }
 
     /** Describes what is wrong with the latest poll; null if nothing is. */
@@ -195,7 +200,7 @@ final class SeedPoller {
     }
 
     private synchronized long nextPauseNanos() {
-        long nanos = isPollDue ? intervalNanos / MEMBERS_PER_INTERVAL : intervalNanos;
+        long nanos = isPollDue ? intervalNanos / SMALL_CLUSTER : intervalNanos;
         if (host.liveMembers() <= 1) nanos = Math.min(nanos, FIRST_PAUSE_NANOS << Math.min(polls++ / 2, 20));
         // Jitter spreads the polls of nodes that start together. It comes from the name, so that simulations repeat.
         return nanos - nanos / 1024 * (nodeName.hashCode() * 0x9E3779B9 >>> 24);

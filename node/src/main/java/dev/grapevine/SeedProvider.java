@@ -42,15 +42,6 @@ public interface SeedProvider {
      * @param coverage what it means that a member is not among the seeds
      */
     record Listing(List<String> seeds, List<String> ready, Coverage coverage) {
-        /** Creates a listing of {@link Coverage#ALL_MEMBERS}, or else a {@link Coverage#SAMPLE}. */
-        public Listing(List<String> seeds, List<String> ready, boolean isComplete) {
-            this(seeds, ready, isComplete ? Coverage.ALL_MEMBERS : Coverage.SAMPLE);
-        }
-
-        /** Returns whether it is more than a sample. */
-        public boolean isComplete() {
-            return coverage != Coverage.SAMPLE;
-        }
 
         public Listing {
             seeds = List.copyOf(seeds);
@@ -79,7 +70,7 @@ public interface SeedProvider {
 
     /**
      * Returns the pause between polls, {@code > 0}; the default is ten seconds. A node that is still alone starts with
-     * shorter pauses. Above ten members the pause grows with the cluster, up to 30 times, to spare the registry.
+     * shorter pauses. Above 40 members the pause grows with the cluster, up to 30 times, to spare the registry.
      */
     default Duration pollInterval() {
         return Duration.ofSeconds(10);

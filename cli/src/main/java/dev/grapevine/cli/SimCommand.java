@@ -2,6 +2,7 @@ package dev.grapevine.cli;
 
 import dev.grapevine.cli.epidemic.EpidemicCommand;
 import dev.grapevine.cli.sim.FuzzCommand;
+import dev.grapevine.cli.sim.PodLifeCommand;
 import dev.grapevine.cli.sim.RunCommand;
 import dev.grapevine.cli.sim.SweepCommand;
 import dev.grapevine.cli.sim.TraceCommand;
@@ -17,6 +18,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             RunCommand.class,
             FuzzCommand.class,
+            PodLifeCommand.class,
             SweepCommand.class,
             WhatIfCommand.class,
             TraceCommand.class,

@@ -231,7 +231,8 @@ final class LeaseCoordination implements Coordination {
         long highestToken = Math.max(Math.max(configuration.epoch(), recoveryEpoch), context.persistedToken());
         boolean isBusy = lease.reachesQuorum(now) || holder.isLeased() || configuration.epoch() > poll.epoch();
         if (poll.nextEpoch() == 0) isBusy |= now < recoveryUntilNanos || recovery.awaitsSeeds(context);
-        else if (poll.nextEpoch() != recoveryEpoch) isBusy |= poll.nextEpoch() <= highestToken;
+        else if (poll.nextEpoch() != recoveryEpoch)
+            isBusy |= poll.nextEpoch() <= highestToken || recovery.usesArbiter() && now < recoveryUntilNanos;
         if (!isBusy && poll.nextEpoch() > recoveryEpoch) {
             giveUpVote(context);
             recoveryEpoch = poll.nextEpoch();

@@ -229,7 +229,9 @@ final class Recovery {
         long ahead = asked.stream()
                 .takeWhile(name -> !name.equals(context.selfName()))
                 .count();
-        if (context.nowNanos() - possibleSinceNanos >= (ahead + 1) * STAGGER_NANOS) startPoll(Phase.ASKING, 0, context);
+        // The few who take over may still list all the others as live.
+        double turn = usesArbiter ? 1 + 2 * StrictMath.log1p((double) ahead) : ahead + 1.0;
+        if (context.nowNanos() - possibleSinceNanos >= turn * STAGGER_NANOS) startPoll(Phase.ASKING, 0, context);
     }
 
     /** Returns whether this node knows no configuration, and may have joined only a part of the cluster. */

@@ -215,7 +215,7 @@ public final class Membership {
         for (Timer due; (due = context.timers.pollDue(context.nowNanos)) != null; ) {
             switch (due) {
                 case Timer.ProbeDue() -> {
-                    context.health.checkIsolation(!seeds.isEmpty());
+                    context.health.checkIsolation(hasPartialView() ? !seeds.isEmpty() : seeds.isJoining());
                     self.expireConflict();
                     suspicions.checkSelfPreservation();
                     if (context.flapDamper.tryRelease())

@@ -63,6 +63,8 @@ class ArchitectureTest {
                             "core",
                             "node",
                             "sim",
+                            "testkit",
+                            "caffeine",
                             "agent",
                             "tls",
                             "serf",

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider.Context;
+import dev.grapevine.SeedProvider.Coverage;
 import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.core.Address;
 import dev.grapevine.seeds.DnsSrvSeeds;
@@ -67,7 +68,7 @@ class DnsSrvSeedsIT {
                 for (String empty : new String[] {"_none._tcp.shop.test.", "_unknown._tcp.shop.test."})
                     assertThat(DnsSrvSeeds.of(empty).withNameServer(server).list(NODE))
                             .as(empty)
-                            .isEqualTo(new Listing(List.of(), List.of(), false));
+                            .isEqualTo(new Listing(List.of(), List.of(), Coverage.SAMPLE));
                 assertThatIOException()
                         .as("a refusal is not an empty list")
                         .isThrownBy(() -> DnsSrvSeeds.of("other.test.")

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.grapevine.Arbiter;
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider.Context;
+import dev.grapevine.SeedProvider.Coverage;
 import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.core.Address;
 import dev.grapevine.seeds.KubernetesArbiter;
@@ -114,7 +115,7 @@ class KubernetesIT {
         Listing expected = new Listing(
                 List.of("10.0.0.1:7946", "[fd00::2]:7946", "10.0.0.3:7946", "10.0.0.6:7946", "10.0.0.7:7946"),
                 List.of("10.0.0.1:7946", "10.0.0.7:7946"),
-                true);
+                Coverage.ALL_MEMBERS);
         await().untilAsserted(() -> assertThat(seeds.list(NODE)).isEqualTo(expected));
 
         server.send("DELETE", CORE + "pods/stuck?gracePeriodSeconds=0", "");

@@ -55,6 +55,7 @@ public final class FuzzCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException, IOException {
+        options.check(output);
         output.checkRange("--seeds", seeds, 1, 1e15);
         output.checkRange("--threads", engineOptions.threads, 1, 1024);
         AtomicLong seedsRun = new AtomicLong();

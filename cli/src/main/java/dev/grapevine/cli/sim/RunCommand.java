@@ -54,6 +54,7 @@ public final class RunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        options.check(output);
         long seed = output.seed(1);
         Scenario scenario = output.validated(() -> Scenario.read(options.scenario, seed, options.settings()));
         ScenarioRun run = new ScenarioRun(scenario);

@@ -1,5 +1,6 @@
 package dev.grapevine.cli.sim;
 
+import dev.grapevine.cli.output.Output;
 import dev.grapevine.sim.scenario.Scenario;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -31,6 +32,11 @@ public final class ScenarioOptions {
         return Scenario.LIBRARY.stream()
                 .map(name -> "  %-16s  %s%n".formatted(name, Scenario.about(name)))
                 .collect(Collectors.joining("", "\nScenarios:\n", ""));
+    }
+
+    void check(Output output) {
+        if (scenario.equals(PodLifeCommand.NAME))
+            throw output.usageError("pod-life has options of its own: run grapevine sim pod-life");
     }
 
     Map<String, String> settings() {

@@ -1,6 +1,7 @@
 package dev.grapevine.seeds;
 
 import dev.grapevine.SeedProvider;
+import dev.grapevine.SeedProvider.Coverage;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -76,7 +77,7 @@ public final class DnsSrvSeeds implements SeedProvider {
     /** Returns a listing that is not complete, since name servers omit unhealthy targets and truncate long answers. */
     @Override
     public Listing list(Context node) throws IOException {
-        return new Listing(seeds(node), List.of(), false);
+        return new Listing(seeds(node), List.of(), Coverage.SAMPLE);
     }
 
     @Override

@@ -4,6 +4,7 @@ import static dev.grapevine.seeds.SqlTable.query;
 import static dev.grapevine.seeds.SqlTable.update;
 
 import dev.grapevine.SeedProvider;
+import dev.grapevine.SeedProvider.Coverage;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -144,7 +145,7 @@ public final class JdbcSeeds implements SeedProvider {
         return new Listing(
                 rows.stream().map(Row::address).toList(),
                 rows.stream().filter(Row::isReady).map(Row::address).toList(),
-                true);
+                Coverage.ALL_MEMBERS);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.grapevine.seeds;
 import static dev.grapevine.seeds.KubernetesApi.Resource.PODS;
 
 import dev.grapevine.SeedProvider;
+import dev.grapevine.SeedProvider.Coverage;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -82,7 +83,7 @@ public final class KubernetesSeeds implements SeedProvider {
             }
             next = page.text("metadata.continue");
         } while (!next.isEmpty());
-        return new Listing(List.copyOf(seeds), List.copyOf(ready), true);
+        return new Listing(List.copyOf(seeds), List.copyOf(ready), Coverage.ALL_MEMBERS);
     }
 
     // Of a dual-stack pod, the family that the members advertise: a node recognizes them in the listing by address.
