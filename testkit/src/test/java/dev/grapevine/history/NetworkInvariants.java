@@ -37,6 +37,9 @@ final class NetworkInvariants {
         forAllFinalReports(history, (report, peers) -> {
             Instance self = report.instance();
             boolean isTrue = report.fact().health().reasons().stream().allMatch(reason -> {
+                // Whether a ring may have stopped is for every-key-owned to judge.
+                if (reason.kind() == NodeHealth.Kind.RING_UNAVAILABLE)
+                    return reason.message().contains("no quorum");
                 List<String> affected = peers.stream()
                         .filter(peer -> hasFault(history.plan().network(), reason.kind(), self, peer))
                         .map(peer -> peer.name)

@@ -1,0 +1,57 @@
+package dev.grapevine.testkit.podlife;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.testkit.InMemoryArbiter;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Short runs; {@code scripts/long-runs pod-life} has whole years. */
+class PodLifeTest {
+    @ParameterizedTest
+    @CsvSource({"1,false", "2,true", "3,false", "6,false"})
+    void twoMonthsNeedNoOperator(int replicas, boolean hasVolumes) {
+        Report report = PodLife.of(replicas)
+                .replicas(replicas)
+                .volumes(hasVolumes)
+                .days(60)
+                .run();
+        assertThat(report.toString()).startsWith("PASSED").contains("rollout");
+    }
+
+    @Test
+    void withoutAnArbiterTheRingStopsInTheSameWayEachTime() {
+        PodLife life = PodLife.of(1).replicas(3).volumes(false).arbiter(false);
+        Report report = life.run();
+        assertThat(report.verdict()).contains("FAILED", "no quorum");
+        assertThat(life.run()).isEqualTo(report);
+    }
+
+    @Test
+    void anArbiterThatThePodsDoNotShareIsFoundOut() {
+        Report report = PodLife.of(1)
+                .replicas(3)
+                .volumes(false)
+                .settings(builder -> builder.arbiter(new InMemoryArbiter()))
+                .run();
+        assertThat(report.verdict()).contains("single-owner");
+    }
+
+    @Test
+    void aCheckOfTheApplicationFailsTheRun() {
+        Application broken = new Application() {
+            @Override
+            public void start(Grapevine node) {}
+
+            @Override
+            public void verify(List<Grapevine> nodes) {
+                throw new AssertionError("the books do not balance");
+            }
+        };
+        assertThat(PodLife.of(1).replicas(1).deploy(broken).run().verdict())
+                .endsWith("after 30 s, the books do not balance");
+    }
+}
