@@ -39,7 +39,8 @@ public final class Effects {
         if (sizeBytes > (largeUsed < GROWING_BUFFERS ? MAX_GROWN_BYTES : BUFFER_BYTES))
             return ByteBuffer.allocate(sizeBytes);
         if (sizeBytes > SMALL_BYTES) {
-            if (largeUsed == large.size()) large.add(ByteBuffer.allocate(BUFFER_BYTES));
+            if (largeUsed == large.size())
+                large.add(ByteBuffer.allocate(largeUsed < GROWING_BUFFERS ? sizeBytes : BUFFER_BYTES));
             if (large.get(largeUsed).capacity() < sizeBytes)
                 large.set(largeUsed, ByteBuffer.allocate(sizeBytes + sizeBytes / 8));
             return large.get(largeUsed++).clear();

@@ -142,8 +142,10 @@ public final class Reconciler {
         return outgoing == null ? Long.MAX_VALUE : outgoing.deadlineNanos;
     }
 
-    /** Retries a request that timed out, a few times. */
+    /** Retries a request that timed out, a few times, and frees the exchanges that peers no longer use. */
     public List<Effect> tick(long nowNanos) {
+        if (!incoming.isEmpty())
+            incoming.values().removeIf(idle -> nowNanos - idle.lastUsedNanos > 2 * MAX_ATTEMPTS * timeoutNanos);
         OutgoingExchange exchange = outgoing;
         if (exchange == null || nowNanos < exchange.deadlineNanos) return List.of();
         // Large batches of symbols go over TCP. If that stream failed, a retry would not help.
@@ -221,13 +223,14 @@ public final class Reconciler {
     private ReconcileMessage symbols(Address to, int number, int from, int count, long nowNanos) {
         IncomingExchange exchange = incoming.get(to);
         if (exchange == null || exchange.number != number) return new StatusReply(number, Status.BUSY);
+        exchange.lastUsedNanos = nowNanos;
         if (exchange.encoder == null) {
             SetSummary summary = exchange.summary;
             if (from + count <= SetSummary.CACHED_SYMBOLS)
                 return new Symbols(number, summary.size(), summary.symbols().copyRange(from, count));
             if (from == 0 && canAddEncoder(nowNanos)) exchange.encoder = new RatelessEncoder(ids.toArray());
         }
-        exchange.lastUsedNanos = nowNanos;
+
         RatelessEncoder encoder = exchange.encoder;
         if (encoder != null && encoder.produced() == from)
             return new Symbols(number, encoder.size(), encoder.next(count));
