@@ -57,6 +57,7 @@ final class LeaseHolder {
         weight = entry == null ? Coordination.ABSENT : entry.weight();
         lastSince = next.lastSince();
         isSettled = next.entries().stream().allMatch(other -> other.released() >= lastSince);
+        if (isSettled) releasing.clear();
         needsUpdate = true;
         refreshTable(context);
     }

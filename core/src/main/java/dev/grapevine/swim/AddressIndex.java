@@ -48,6 +48,11 @@ final class AddressIndex {
         if (formerNameTags.size() > MAX_FORMER) formerNameTags.pollFirstEntry();
     }
 
+    /** Forgets that this member has had its address. */
+    void forget(Member member) {
+        formerNameTags.remove(member.address(), MemberHashes.nameTag(member));
+    }
+
     /** Returns the member with this address: of several, the healthiest, and then the one that started last. */
     @Nullable
     Member memberAt(Address address) {

@@ -100,6 +100,7 @@ final class FullView implements ViewStrategy {
     @Override
     public void onProbeInterval() {
         memberList.departures.onProbeInterval();
+        memberList.expireTombstones();
     }
 
     @Override

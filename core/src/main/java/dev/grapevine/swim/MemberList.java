@@ -6,6 +6,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message.Update;
 import dev.grapevine.swim.Message.Update.Left.Cause;
 import java.util.ArrayDeque;
@@ -22,9 +23,12 @@ import org.jspecify.annotations.Nullable;
 final class MemberList {
     private static final int MAX_FAILED = 10_000; // beyond this, the longest-failed member is reaped
     private static final int MAX_TOMBSTONES = 1_000; // tombstones kept after a member was reaped
+    private static final long MIN_TOMBSTONE_NANOS = 86_400_000_000_000L; // a suspended node reaps nobody
     private static final int MAX_HISTORIES = 64; // of members that are alive; the others keep theirs
     private static final int PHI_OBSERVERS = 3; // nodes that probe each member, with phi accrual
     private static final long MAX_RECONNECT_NANOS = 30_000_000_000L;
+
+    private record Tombstone(Member member, long sinceNanos) {}
 
     /** This node itself. */
     final LocalMember self;
@@ -33,7 +37,7 @@ final class MemberList {
 
     private final MembershipContext context;
     private final ProbeOrder order;
-    private final LinkedHashMap<String, Member> tombstones = new LinkedHashMap<>();
+    private final LinkedHashMap<String, Tombstone> tombstones = new LinkedHashMap<>();
     private final LinkedHashSet<MemberState> aliveWithHistory = new LinkedHashSet<>(); // least recently changed first
     private long version;
 
@@ -127,7 +131,7 @@ final class MemberList {
      * is sent the tombstone.
      */
     private boolean hasTombstone(Member claim, Route from) {
-        Member left = tombstones.get(claim.name());
+        Member left = tombstone(claim.name());
         if (left == null || MemberOrder.isOlderThan(left, claim.generation(), claim.incarnation(), claim.status()))
             return false;
         if (!from.isStream()) context.send(from, new Message.MemberRecord(left));
@@ -137,7 +141,19 @@ final class MemberList {
     /** Returns the latest known record of a member, including tombstones; {@code claim} if there is none. */
     Member latest(Member claim) {
         Member existing = context.table.member(claim.name());
-        return existing == null ? tombstones.getOrDefault(claim.name(), claim) : existing;
+        return existing == null ? Objects.requireNonNullElse(tombstone(claim.name()), claim) : existing;
+    }
+
+    private @Nullable Member tombstone(String name) {
+        Tombstone tombstone = tombstones.get(name);
+        return tombstone == null ? null : tombstone.member;
+    }
+
+    /** Forgets the members that even a node behind a partition has reaped by now. */
+    void expireTombstones() {
+        long beforeNanos = context.nowNanos - Math.max(MIN_TOMBSTONE_NANOS, context.settings.reapFailedAfterNanos());
+        while (!tombstones.isEmpty() && tombstones.firstEntry().getValue().sinceNanos < beforeNanos)
+            context.table.addresses.forget(tombstones.pollFirstEntry().getValue().member);
     }
 
     private static @Nullable Kind kindOfChange(Member before, Member after) {
@@ -341,7 +357,11 @@ final class MemberList {
         context.queue.remove(member.name());
         order.remove(state.row);
         context.table.remove(state);
-        if (before.status() == Status.LEFT) tombstones.putLast(before.name(), before);
+        if (before.status() == Status.LEFT)
+            tombstones.putLast(
+                    before.name(),
+                    new Tombstone(
+                            before.withTags(Tags.NONE, before.incarnation()).withRings(List.of()), context.nowNanos));
         if (tombstones.size() > MAX_TOMBSTONES) tombstones.pollFirstEntry();
         version++;
         context.publish(

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.LongStream;
 
 /**
  * A sliding anti-replay window (RFC 4303, §3.4.3). For each sender it stores the highest counter and a bitmap of the
@@ -43,6 +44,7 @@ public final class ReplayWindow {
     private final Map<Long, Sender> senders = new LinkedHashMap<>(); // by salt
     private final List<Sender> active = new ArrayList<>(); // those with a bitmap
     private long checkpointNanos;
+    private long[] retired = {}; // pairs of salt and highest counter, of senders that have most likely ended
 
     /**
      * Returns whether this packet is not a replay, and records it. Call once per packet, after authenticating it.
@@ -54,7 +56,7 @@ public final class ReplayWindow {
         if (counter == 0) return false;
         if (nowNanos - checkpointNanos >= CHECKPOINT_NANOS) checkpoint(nowNanos);
         Sender sender = senders.get(salt);
-        if (sender == null) senders.put(salt, sender = new Sender(counter, nowNanos));
+        if (sender == null) senders.put(salt, sender = newSender(salt, counter, nowNanos));
         if (Integer.compareUnsigned(counter, sender.floor) <= 0) return false;
         if (sender.arrived.length == 0) {
             sender.arrived = new long[WORDS];
@@ -67,6 +69,30 @@ public final class ReplayWindow {
         if ((sender.arrived[word] & bit) != 0) return false;
         sender.arrived[word] |= bit;
         return true;
+    }
+
+    private Sender newSender(long salt, int counter, long nowNanos) {
+        for (int i = 0; i < retired.length; i += 2) {
+            if (retired[i] != salt) continue;
+            Sender sender = new Sender((int) retired[i + 1], Long.MIN_VALUE / 2);
+            sender.floor = sender.highest;
+            sender.checkpoint = sender.highest;
+            System.arraycopy(retired, retired.length - 2, retired, i, 2);
+            retired = Arrays.copyOf(retired, retired.length - 2);
+            return sender;
+        }
+        return new Sender(counter, nowNanos);
+    }
+
+    /** Keeps only 16 bytes for each sender that has not proved liveness since this time, and forgets when it last did. */
+    public void compact(long sinceNanos) {
+        LongStream.Builder added = LongStream.builder();
+        senders.entrySet().removeIf(entry -> {
+            boolean isIdle = entry.getValue().freshNanos < sinceNanos;
+            if (isIdle) added.add(entry.getKey()).add(entry.getValue().highest);
+            return isIdle;
+        });
+        retired = LongStream.concat(Arrays.stream(retired), added.build()).toArray();
     }
 
     private void checkpoint(long nowNanos) {
@@ -91,13 +117,14 @@ public final class ReplayWindow {
 
     /** Returns the number of senders in the table. */
     public int senders() {
-        return senders.size();
+        return senders.size() + retired.length / 2;
     }
 
     /** Removes all senders. The caller must ensure that no earlier packet can still be decrypted. */
     public void clear() {
         senders.clear();
         active.clear();
+        retired = new long[0];
     }
 
     /** Removes one sender, none of whose packets can be decrypted any more. */

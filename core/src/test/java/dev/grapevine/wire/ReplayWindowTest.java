@@ -44,4 +44,17 @@ class ReplayWindowTest {
                 .isTrue();
         assertThat(window.isNew(7, 298, 300 * second)).isFalse();
     }
+
+    @Test
+    void aCompactedSenderCannotBeReplayedAndMustProveLiveness() {
+        ReplayWindow compacted = new ReplayWindow();
+        compacted.isNew(7, 100, 0);
+        compacted.isNew(8, 200, 0);
+        compacted.compact(1);
+        assertThat(compacted.isNew(7, 100, 2)).isFalse();
+        assertThat(compacted.isNew(8, 200, 2)).isFalse();
+        assertThat(compacted.isNew(7, 101, 2)).isTrue();
+        assertThat(compacted.freshNanos(7)).isNegative();
+        assertThat(compacted.senders()).isEqualTo(2);
+    }
 }

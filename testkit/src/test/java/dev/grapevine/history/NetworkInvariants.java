@@ -39,7 +39,7 @@ final class NetworkInvariants {
             boolean isTrue = report.fact().health().reasons().stream().allMatch(reason -> {
                 // Whether a ring may have stopped is for every-key-owned to judge.
                 if (reason.kind() == NodeHealth.Kind.RING_UNAVAILABLE)
-                    return reason.message().contains("no quorum");
+                    return reason.message().matches(".*(no quorum|waiting for seeds).*");
                 List<String> affected = peers.stream()
                         .filter(peer -> hasFault(history.plan().network(), reason.kind(), self, peer))
                         .map(peer -> peer.name)

@@ -11,6 +11,7 @@ import dev.grapevine.SeedProvider;
 import dev.grapevine.SeedProvider.Listing;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
+import dev.grapevine.sim.scenario.Footprint;
 import dev.grapevine.transport.TransportMode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -187,5 +188,24 @@ class GoneForGoodTest {
         }
         for (int old = 0; old < 3; old++) cluster.crash(old);
         newcomers.getFirst().initialSync(Duration.ofSeconds(30)).join();
+    }
+
+    @Test
+    void aLongLivedPodForgetsThoseThatCameAndWent() {
+        cluster.settings(index ->
+                Grapevine.builder("node-" + index).encryptionKey(new byte[32]).reapFailedAfter(Duration.ofDays(1)));
+        cluster.node(2).close();
+        cluster.node(1).close();
+        run(900);
+        long before = Footprint.of(cluster.host(0).machine());
+        for (int pod = 0; pod < 300; pod++) {
+            cluster.add();
+            run(1);
+            cluster.nodes().getLast().close();
+        }
+        cluster.runFor(Duration.ofHours(25));
+        assertThat(Footprint.of(cluster.host(0).machine()) - before)
+                .as("bytes: slots in arrays, but no object for each pod")
+                .isLessThan(300 * 100);
     }
 }

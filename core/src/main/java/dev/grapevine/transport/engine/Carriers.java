@@ -67,6 +67,11 @@ final class Carriers {
         otherSessions.onMemberSeen(member);
     }
 
+    void forget(Address address) {
+        sessions.forget(address);
+        otherSessions.forget(address);
+    }
+
     void onKeyChanged() {
         sessions.clearKeyIds();
         otherSessions.clearKeyIds();

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * remaining space.
  */
 final class PacketWriter {
+    private static final int MIN_RETAINED_BYTES = 4 << 10;
+
     private final TransportContext context;
     private final Paths paths;
     private final Carriers carriers;
@@ -86,7 +88,8 @@ final class PacketWriter {
     }
 
     private static void encode(Encodable message, Fields into) {
-        into.clear();
+        into.clear(Math.max(MIN_RETAINED_BYTES, 4 * into.position())); // a large buffer stays only while it is needed
+
         message.visitFields(into);
     }
 

@@ -410,6 +410,8 @@ public final class Transport {
     /** Handles a change of the member list, which the host already reflects; {@code before} is null for a join. */
     public void onMemberChanged(@Nullable Member before, Member member) {
         if (before != null) removePathUnlessMain(before.address());
+        if (before != null && context.host.knowsAllMembers() && context.host.memberAt(before.address()) == null)
+            carriers.forget(before.address());
         Address alternate = member.alternateAddress();
         if (alternate != null)
             removePathUnlessMain(alternate); // the record of a failed member changes without an event

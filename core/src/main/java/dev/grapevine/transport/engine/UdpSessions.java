@@ -73,6 +73,7 @@ final class UdpSessions implements Datagrams {
     private int nameTag;
     private int memberCount;
     private long resets;
+    private long compactedNanos;
     private long replyWindowStartNanos;
     private int replies;
 
@@ -109,6 +110,10 @@ final class UdpSessions implements Datagrams {
         sender = null;
         while (peers.size() > maxSenders()) peers.pollFirstEntry(); // it takes a handshake to learn one again
         if (replayWindow.senders() > maxSenders()) reset();
+        if (nowNanos - compactedNanos > idleTimeoutNanos) {
+            replayWindow.compact(compactedNanos);
+            compactedNanos = nowNanos;
+        }
         if (context.self == self) return;
         // The identity of the same generation must not return after a reset.
         boolean isNewGeneration = self == null || self.generation() != context.self.generation();
@@ -158,6 +163,11 @@ final class UdpSessions implements Datagrams {
      */
     void clearKeyIds() {
         peers.replaceAll((address, peer) -> new Peer(peer.identity, peer.generation, List.of()));
+    }
+
+    /** Forgets the identity at an address that no member has any more. */
+    void forget(Address address) {
+        peers.remove(address);
     }
 
     // ---- receiving

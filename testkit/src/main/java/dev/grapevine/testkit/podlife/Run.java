@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class Run {
     private static final Duration TICK = Duration.ofMillis(500);
     private static final int TICKS_PER_REQUEST = 8;
+    private static final int FIRST_DAY_REQUESTS = 600; // of the 20,000 that a whole day would have
     private static final double RECOVERY_SECONDS = 30;
     private static final double PROGRESS_DEADLINE_SECONDS = 600; // as for a Deployment
     private static final double MAX_GROWTH = 1.2;
@@ -89,7 +90,7 @@ final class Run {
         tick();
         happen("installation", new Events.Running(plan.replicas + " replicas"));
         if (violations.isEmpty()) happen(Events.Kind.ROLLOUT.label(), events.begin(Events.Kind.ROLLOUT));
-        Report.Usage first = measure();
+        Report.Usage first = measure(FIRST_DAY_REQUESTS);
         long count = Math.ceilDiv((long) plan.days * Events.Kind.PER_YEAR, 365);
         for (long done = 0; done < count && violations.isEmpty(); ) {
             day = (int) (1 + done * plan.days / count);
@@ -100,7 +101,7 @@ final class Run {
             day = plan.days;
             happen(Events.Kind.AUTOSCALING.label(), events.scaleTo(plan.replicas));
         }
-        Report.Usage last = measure();
+        Report.Usage last = measure(Math.max(2 * StateCheck.KEYS, 4 * plan.replicas));
         if (first != null
                 && last != null
                 && (last.heapBytes() > MAX_GROWTH * first.heapBytes()
@@ -217,7 +218,10 @@ final class Run {
         List<Grapevine> nodes = platform.nodes();
         for (Pod pod : platform.pods) {
             if (pod.node == null) return pod.name + " does not run";
-            List<NodeHealth.Reason> reasons = pod.node().health().reasons();
+            List<NodeHealth.Reason> reasons = pod.node().health().reasons().stream()
+                    .filter(reason ->
+                            reason.kind() != NodeHealth.Kind.STATE_SET_ASIDE) // a notice of what it has repaired
+                    .toList();
             if (!reasons.isEmpty())
                 return pod.name + " reports: " + reasons.getFirst().message();
             if (!pod.isSynced) return pod.name + " is not ready";
@@ -238,10 +242,10 @@ final class Run {
         }
     }
 
-    /** Measures after a day's requests and a quiet night. */
-    private Report.@Nullable Usage measure() {
+    /** Measures after some requests and a quiet night. */
+    private Report.@Nullable Usage measure(int requests) {
         if (!violations.isEmpty()) return null;
-        for (int i = 0; i < Math.max(2 * StateCheck.KEYS, 4 * plan.replicas); i++) {
+        for (int i = 0; i < requests; i++) {
             serveRequest();
             cluster.runFor(TICK);
         }
