@@ -53,9 +53,9 @@ public interface ProtocolContext {
         return "";
     }
 
-    /** Returns whether no live member has this address, but a failed one does or a seed provider may list it. */
-    default boolean mayBeUnreachableAt(Address address) {
-        return false;
+    /** Returns what the seed providers list besides the live members; null while one of them fails. */
+    default @Nullable List<Address> unreachableSeeds() {
+        return List.of();
     }
 
     /** Returns whether this node is excluded from the cluster because another one has its name. */

@@ -1,13 +1,16 @@
 package dev.grapevine.ring;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and writes one ring's {@link ArbiterRecord}, one call at a time, and knows how recent its copy is. */
+/** Reads and writes one ring's {@link ArbiterRecord}, and knows how recent its copy is. */
 final class ArbiterClient {
-    private long callId; // of the last call; the result of any other is ignored
-    private @Nullable Deadline calledAt; // null while no call is under way
+    private final Map<Long, Deadline> calls = new HashMap<>(); // when each began, by id; never iterated
+    private long callId;
     private long readNanos; // when the next read is due
+    private long intervalNanos;
     private boolean isPolling;
     private @Nullable String text;
     private ArbiterRecord record = ArbiterRecord.NONE;
@@ -17,10 +20,11 @@ final class ArbiterClient {
     private boolean mayWrite;
     private String error = "";
 
-    /** Reads the record if that is due. */
+    /** Reads the record if that is due, even while an earlier call hangs. */
     void poll(long intervalNanos, RingContext context) {
         isPolling = true;
-        if (calledAt != null || context.nowNanos() < readNanos) return;
+        this.intervalNanos = intervalNanos;
+        if (context.nowNanos() < readNanos) return;
         readNanos = context.nowNanos() + intervalNanos;
         call(null, context);
     }
@@ -39,28 +43,30 @@ final class ArbiterClient {
     }
 
     boolean isCalling() {
-        return calledAt != null;
+        return !calls.isEmpty();
     }
 
     /** Replaces the record, if it is still the {@link #record} that this node knows. */
     void write(ArbiterRecord next, RingContext context) {
+        calls.clear();
+        readNanos = context.nowNanos() + intervalNanos;
         call(next.format(), context);
     }
 
     private void call(@Nullable String next, RingContext context) {
-        calledAt = context.after(0);
+        calls.put(++callId, context.after(0));
         mayWrite = false;
-        context.callArbiter(++callId, text, next);
+        context.callArbiter(callId, text, next);
     }
 
     void onResult(RingCommand.ArbiterResult result, long nowNanos) {
-        Deadline asOf = calledAt;
-        if (asOf == null || result.id() != callId) return;
-        calledAt = null;
+        Deadline asOf = calls.remove(result.id());
+        if (asOf == null) return;
         String value = result.value();
         ArbiterRecord parsed = value == null ? ArbiterRecord.NONE : ArbiterRecord.parse(value);
         error = parsed == null ? "the arbiter's record is malformed: delete it" : result.error();
         if (parsed == null || !error.isEmpty()) return;
+        calls.clear(); // one that overlaps this call may have seen an older value
         if (!Objects.equals(value, text)) {
             writtenAfter = currentAt;
             firstSeenNanos = nowNanos;
@@ -91,6 +97,6 @@ final class ArbiterClient {
     }
 
     long nextDeadlineNanos() {
-        return isPolling && calledAt == null ? readNanos : Long.MAX_VALUE;
+        return isPolling ? readNanos : Long.MAX_VALUE;
     }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param term the {@link Configuration#firstEpoch} of the only configurations that may grant leases; 0 for none
  * @param epoch a member that had an entry in this epoch or later may take over on its own
- * @param leaseTime the longest of this term
+ * @param leaseTime the longest that is in use
  * @param isChallenged whether somebody is waiting to take over
  * @param voters who may be running without the arbiter; empty if the ring cannot
  * @param nonce makes each write a new value

@@ -204,9 +204,13 @@ final class LeaseCoordination implements Coordination {
     private void adopt(Configuration next, RingContext context) {
         boolean votersChanged = next.votersEpoch() != configuration.votersEpoch();
         if (hadEntry && next.entry(process) == null && !next.entries().isEmpty()) flaps++;
+        // The voters' term leases may rest on the echoes of others, from before they needed this node's.
+        if (!hadEntry && next.entry(process) != null)
+            echoUntilNanos =
+                    context.nowNanos() + LeaseTime.withDrift(next.longestLease().termNanos());
         hadEntry = next.entry(process) != null;
         configuration = next;
-        term.onConfiguration(next);
+        term.onConfiguration(next, context.nowNanos());
         adoptedNanos = context.nowNanos();
         recoveryUntilNanos = 0;
         recovery.onConfiguration(next);
@@ -357,7 +361,7 @@ final class LeaseCoordination implements Coordination {
         }
         retryNanos = now + Lease.RETRY_NANOS;
         int round = lease.startRound(context);
-        if (reachesQuorum) echoUntilNanos = now + LeaseTime.withDrift(time.termNanos());
+        if (reachesQuorum) echoUntilNanos = Math.max(echoUntilNanos, now + LeaseTime.withDrift(time.termNanos()));
         List<Process> voters = configuration.voters();
         for (int seat = 0; seat < voters.size(); seat++)
             if (isNew || !hasAnswered(seat))

@@ -76,7 +76,9 @@ final class Recovery {
     }
 
     void challenge(RingContext context) {
-        if (takeover != null && usesArbiter && phase != Phase.CLAIMING) takeover.challenge(context);
+        if (takeover == null || !usesArbiter) return;
+        if (phase == Phase.CLAIMING) takeover.onRecord();
+        else takeover.challenge(context);
     }
 
     /** Called while this node needs no recovery. */
@@ -202,7 +204,7 @@ final class Recovery {
                 else sendPoll(context);
             }
             case WAITING, CLAIMING -> {
-                if (takeover == null || !usesArbiter || takeover.record().term() == poll.nextEpoch())
+                if (takeover == null || !usesArbiter || phase == Phase.CLAIMING && takeover.hasWon())
                     commit(members, context);
                 else claim(takeover, context);
             }
@@ -273,7 +275,7 @@ final class Recovery {
             if (current.seatOf(reply.process().id()) >= 0) votersWithMemory++;
         }
         if (takeover != null && usesArbiter) {
-            pollBlocker = takeover.blocker(replies, members, context);
+            pollBlocker = takeover.blocker(replies, context);
             if (phase == Phase.ASKING) challenged = takeover.record();
             highestToken = Math.max(highestToken, challenged.epoch());
         }

@@ -1,10 +1,14 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
 import dev.grapevine.ring.RingMessage.PollReply;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The arbiter's part in a {@link Recovery}. Members without a quorum challenge the record. Voters that still have one
@@ -15,6 +19,8 @@ final class Takeover {
     private final LeaseTime leaseTime;
     private boolean hasChallenged;
     private boolean wasAnswered;
+    private @Nullable ArbiterRecord claim;
+    private boolean hasWon;
 
     Takeover(ArbiterClient arbiter, LeaseTime leaseTime) {
         this.arbiter = arbiter;
@@ -53,34 +59,48 @@ final class Takeover {
 
     /**
      * Returns why these members may not take over; empty if they may. The ring may be running without the arbiter,
-     * unless it misses one of them or its voters are gone.
+     * unless it misses one of them, or fewer than two processes are unaccounted for.
      */
-    String blocker(Map<String, PollReply> replies, RingMembers members, RingContext context) {
+    String blocker(Map<String, PollReply> replies, RingContext context) {
         if (replies.values().stream().anyMatch(reply -> reply.hadEntry() && reply.epoch() >= record().epoch()))
             return "";
-        List<String> running = new ArrayList<>();
-        for (Address voter : record().voters()) {
-            boolean isSilent = members.live().stream()
-                    .anyMatch(live -> live.member().hasAddress(voter) && !replies.containsKey(live.name()));
-            if (isSilent || context.node().mayBeUnreachableAt(voter)) running.add(voter.toString());
+        if (record().term() != 0 && record().voters().isEmpty()) return "";
+        List<Address> seeds = context.node().unreachableSeeds();
+        if (seeds == null) return "no quorum, and the seed provider cannot tell whether its last members still run";
+        Set<Address> missing = new TreeSet<>(seeds);
+        Set<Address> voters = new TreeSet<>(record().voters());
+        for (Member member : context.node().freshSnapshot().members()) {
+            if (RingMembers.find(member, context.ringId()) != null && !replies.containsKey(member.name()))
+                missing.add(member.address());
+            else if (member.isLive()) voters.remove(member.address());
+            else if (!voters.contains(member.address()))
+                missing.remove(member.address()); // it belongs to another application
         }
-        return running.isEmpty()
+        // While one voter may run, others that were force-deleted may run beside it.
+        if (!Collections.disjoint(missing, voters)) missing.addAll(voters);
+        return missing.size() < 2
                 ? ""
-                : "no quorum: its last voters may still run at " + RingMembers.list(running)
-                        + "; if they have stopped, delete their pods or the arbiter's record";
+                : "no quorum: it may still run at "
+                        + RingMembers.list(
+                                missing.stream().map(Address::toString).toList())
+                        + "; if those have stopped, delete their pods, or remove them with forceLeave";
     }
 
     /** Tries to replace the {@link #record}. Until the new voters update it, anybody may take over again. */
     void claim(long term, RingContext context) {
-        arbiter.write(
-                new ArbiterRecord(
-                        term,
-                        term - 1,
-                        leaseTime,
-                        false,
-                        List.of(),
-                        context.random().nextLong()),
-                context);
+        claim = new ArbiterRecord(
+                term, term - 1, leaseTime, false, List.of(), context.random().nextLong());
+        hasWon = false;
+        arbiter.write(claim, context);
+    }
+
+    /** Returns whether the record has been this node's own claim. Another's may have the same term. */
+    boolean hasWon() {
+        return hasWon;
+    }
+
+    void onRecord() {
+        hasWon |= record().equals(claim);
     }
 
     boolean isCalling() {

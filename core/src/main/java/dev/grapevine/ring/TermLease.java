@@ -18,13 +18,18 @@ final class TermLease {
     private final ArbiterClient arbiter;
     private final Map<Long, Deadline> echoed = new HashMap<>(); // by process; the order does not matter
     private Configuration configuration = Configuration.NONE;
+    private LeaseTime leaseTime = LeaseTime.DEFAULT; // the longest of the configuration
+    private long leaseTimeSinceNanos;
     private Deadline until = Deadline.PAST;
 
     TermLease(ArbiterClient arbiter) {
         this.arbiter = arbiter;
     }
 
-    void onConfiguration(Configuration next) {
+    void onConfiguration(Configuration next, long nowNanos) {
+        if (next.epoch() != configuration.epoch() + 1 || !next.longestLease().equals(leaseTime))
+            leaseTimeSinceNanos = nowNanos;
+        leaseTime = next.longestLease();
         if (next.firstEpoch() != configuration.firstEpoch()) {
             until = Deadline.PAST;
             arbiter.pause();
@@ -53,20 +58,29 @@ final class TermLease {
     void advance(RingContext context) {
         ArbiterRecord record = arbiter.record();
         if (record.term() == configuration.firstEpoch())
-            until = until.max(arbiter.unchallengedAt().plus(record.leaseTime().termNanos()));
+            until = until.max(
+                    arbiter.unchallengedAt().plus(Math.min(record.leaseTime().termNanos(), leaseTime.termNanos())));
         if (!arbiter.mayWrite() || hasEnded()) return;
-        if (isOutdated(record)) arbiter.write(updated(record, context), context);
+        if (isOutdated(record, context.nowNanos())) arbiter.write(updated(record, context), context);
         else if (record.isChallenged())
             arbiter.write(record.withChallenge(false, context.random().nextLong()), context);
     }
 
-    private boolean isOutdated(ArbiterRecord record) {
+    private boolean isOutdated(ArbiterRecord record, long nowNanos) {
         if (record.term() != configuration.firstEpoch()) return true;
         long epochs = configuration.epoch() - record.epoch();
+        if (epochs >= 0 && !leaseTimeFor(record, nowNanos).equals(record.leaseTime())) return true;
         return epochs > 0
                 && (!configuration.rivals().isEmpty()
                         || record.epoch() < configuration.votersEpoch()
                         || epochs > Recovery.EPOCH_MARGIN / 2);
+    }
+
+    /** The record's time may shrink once all term leases have ended that were based on it. */
+    private LeaseTime leaseTimeFor(ArbiterRecord record, long nowNanos) {
+        return nowNanos - leaseTimeSinceNanos > 2 * record.leaseTime().termNanos()
+                ? leaseTime
+                : leaseTime.max(record.leaseTime());
     }
 
     private ArbiterRecord updated(ArbiterRecord record, RingContext context) {
@@ -80,7 +94,7 @@ final class TermLease {
         return new ArbiterRecord(
                 configuration.firstEpoch(),
                 configuration.epoch(),
-                record.leaseTime().max(configuration.longestLease()),
+                leaseTimeFor(record, context.nowNanos()),
                 false,
                 voters,
                 context.random().nextLong());

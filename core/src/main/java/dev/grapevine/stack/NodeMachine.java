@@ -604,8 +604,8 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
-        public boolean mayBeUnreachableAt(Address address) {
-            return membership.mayBeUnreachableAt(address);
+        public @Nullable List<Address> unreachableSeeds() {
+            return membership.unreachableSeeds();
         }
 
         @Override

@@ -183,6 +183,8 @@ final class MemberTable {
             addresses.onAdded(row);
         }
         states[last] = null;
+        members[last] = members[0]; // so that the unused row keeps nothing on the heap
+        provenance[last] = provenance[0];
     }
 
     /** Returns all rows whose name hash lies on the ring between {@code from} and {@code to}, members that left included. */

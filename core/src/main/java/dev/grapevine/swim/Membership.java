@@ -325,11 +325,9 @@ public final class Membership {
         return seeds.coldStartBlocker(context.nowNanos);
     }
 
-    /** Returns whether a process that this node cannot reach may run at this address: it has failed, or may be listed. */
-    public boolean mayBeUnreachableAt(Address address) {
-        Member member = memberAt(address);
-        if (member != null && member.isLive()) return false;
-        return !context.table.addresses.failedAt(address).isEmpty() || seeds.mayBeListed(address);
+    /** Returns what the seed providers list besides the live members; null while one of them fails. */
+    public @Nullable List<Address> unreachableSeeds() {
+        return seeds.unreachableProvided();
     }
 
     /** Returns the number of members that are alive or suspect. Includes this node until it has left. */

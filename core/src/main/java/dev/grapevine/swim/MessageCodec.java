@@ -135,7 +135,7 @@ final class MessageCodec {
                         incarnation(incarnation, f),
                         f.string(by, 0, Member.MAX_NAME_BYTES),
                         f.u8(hops),
-                        f.hasMore(cause != CAUSES.getFirst()) ? f.enumValue(cause, CAUSES) : CAUSES.getFirst());
+                        f.enumValue(cause, CAUSES));
             case Announce(int sequence, long from, long to, Kind kind, List<Member> members, List<Member> others) ->
                 new Announce(
                         sequence(sequence, f),

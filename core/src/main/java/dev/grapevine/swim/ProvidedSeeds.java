@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The seeds that seed providers currently list. Unlike configured seeds they come and go, and there may be thousands.
@@ -112,9 +113,12 @@ final class ProvidedSeeds {
         return true;
     }
 
-    /** Returns false if the providers are known not to list this address. */
-    boolean mayList(Address address) {
-        return isInUse && (!isCurrent || listed.contains(address));
+    /** Returns the listed addresses that no live member has; null while a provider fails. */
+    @Nullable
+    List<Address> unreachable() {
+        return isInUse && !isCurrent
+                ? null
+                : listed.stream().filter(address -> !isJoined(address)).sorted().toList();
     }
 
     // Whoever is listed later is a newcomer, for which a running node must not wait.

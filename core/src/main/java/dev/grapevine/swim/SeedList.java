@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Joins the cluster through the configured seeds, retrying indefinitely with backoff.
@@ -177,8 +178,9 @@ final class SeedList {
         provided.onListing(listener);
     }
 
-    boolean mayBeListed(Address address) {
-        return provided.mayList(address);
+    @Nullable
+    List<Address> unreachableProvided() {
+        return provided.unreachable();
     }
 
     /** Handles a process with another key, certificate or cluster name. If it is a seed, this is no cold start. */

@@ -65,9 +65,7 @@ final class FixedContext implements RingContext, ProtocolContext {
     }
 
     @Override
-    public void callArbiter(long id, String expected, String next) {
-        throw new AssertionError("there is no arbiter");
-    }
+    public void callArbiter(long id, String expected, String next) {}
 
     @Override
     public long nowNanos() {

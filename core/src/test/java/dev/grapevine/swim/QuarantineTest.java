@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("mutation")
 class QuarantineTest {
     private static final int FLAPS = 3;
-    private static final long HOLD_DOWN = 30 * INTERVAL;
+    private static final long HOLD_DOWN = 20 * INTERVAL;
 
     private final DrivenNode node = DrivenNode.withPeers(4);
 

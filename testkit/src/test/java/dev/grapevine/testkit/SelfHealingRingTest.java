@@ -175,8 +175,50 @@ class SelfHealingRingTest {
         assertThat(reason(2, NodeHealth.Kind.RING_UNAVAILABLE)).contains("runs on members that this node cannot reach");
         reachesArbiter = index -> index == 2;
         run(60);
-        assertThat(reason(2, NodeHealth.Kind.RING_UNAVAILABLE)).contains("last voters may still run");
+        assertThat(reason(2, NodeHealth.Kind.RING_UNAVAILABLE)).contains("it may still run at");
         assertOwnedWithin(0);
+        replace(0);
+        replace(1);
+        run(60);
+        assertThat(keysOf(2)).as("after all recorded voters were replaced").isZero();
+    }
+
+    @Test
+    void theFirstPodWithAnArbiterStartsNoSecondRing() {
+        hasArbiter = index -> index == 3;
+        start(3, 1);
+        cluster.partition(0, 1, 2);
+        cluster.add();
+        run(120);
+        assertThat(keysOf(3)).isZero();
+    }
+
+    @Test
+    void restartedPodsDoNotWaitForOneOnADeadMachine() {
+        start(3, 1);
+        cluster.powerOff(0);
+        cluster.restart(1);
+        cluster.restart(2);
+        assertOwnedWithin(30);
+    }
+
+    @Test
+    void aLongLeaseHoldsForItsMemberAndDelaysNoTakeoverAfterItHasLeft() {
+        start(3, 1);
+        options = THREE.withLeaseTime(Duration.ofSeconds(30));
+        cluster.add();
+        run(20);
+        revocations = 0;
+        cluster.pause(3);
+        run(15);
+        cluster.resume(3);
+        run(10);
+        assertThat(revocations).isZero();
+        cluster.node(3).close();
+        run(130);
+        cluster.powerOff(0);
+        cluster.powerOff(1);
+        assertOwnedWithin(30);
     }
 
     @ParameterizedTest

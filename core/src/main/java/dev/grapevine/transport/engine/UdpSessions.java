@@ -113,6 +113,9 @@ final class UdpSessions implements Datagrams {
         if (nowNanos - compactedNanos > idleTimeoutNanos) {
             replayWindow.compact(compactedNanos);
             compactedNanos = nowNanos;
+            pending.values().removeIf(packets -> nowNanos - packets.sinceNanos > PENDING_TIMEOUT_NANOS);
+            pendingBytes =
+                    pending.values().stream().mapToInt(packets -> packets.bytes).sum();
         }
         if (context.self == self) return;
         // The identity of the same generation must not return after a reset.
