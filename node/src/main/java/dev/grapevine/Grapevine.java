@@ -691,8 +691,9 @@ public final class Grapevine implements AutoCloseable {
     }
 
     private void leaveAndStop() {
-        discovery.deregister();
         gracefulLeave.await();
+        discovery.deregister(); // not before: the leave may need the providers to find a successor
+
         stop();
     }
 

@@ -73,6 +73,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
     private final Map<Address, Peer> peers = new LinkedHashMap<>();
     private boolean hasStarted;
     private boolean holdsSyncedData; // at the start of the drain
+    private boolean wasCutOff; // likewise
     private long command;
     private long startNanos;
     private long deadlineNanos = NEVER;
@@ -103,6 +104,8 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
                     throw new CommandRejectedException(RejectionReason.CLOSED, "the node is already leaving");
                 hasStarted = true;
                 holdsSyncedData = sync.hasDataToVouchFor();
+                wasCutOff = context.unreachableSeeds() == null
+                        || context.freshSnapshot().members().size() > context.liveMembers();
                 command = id;
                 startNanos = now;
                 nextPollNanos = now;
@@ -229,6 +232,9 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
             if (count(Kind.SYNCING) > 0 || mayRespond) return false;
         }
         if (items.isEmpty()) return true;
+        // The signal to stop reaches a pod as its partition heals, before it has found the others again.
+        if (wasCutOff && livePeers <= count(Kind.LEAVING) && !List.of().equals(context.unreachableSeeds()))
+            return false;
         if (livePeers == 0) return !context.isJoining();
         long holders =
                 peers.values().stream().filter(peer -> peer.holdsAll(items)).count();

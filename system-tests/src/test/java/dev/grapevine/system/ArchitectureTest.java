@@ -47,6 +47,7 @@ class ArchitectureTest {
             entry("node", Set.of("core")),
             entry("sim", Set.of("core")),
             entry("testkit", Set.of("core", "node", "sim")),
+            entry("caffeine", Set.of("core", "node")),
             entry("micrometer", Set.of("core", "node")),
             entry("seeds", Set.of("core", "node")),
             entry("tls", Set.of("core", "node")),

@@ -22,13 +22,15 @@ final class LeaseHolderMain {
                 .encryptionKey(new byte[32])
                 .start()
                 .ring("leader", RingOptions.exclusive(3));
-        for (int key = 0; ring.fencingToken("key-" + key).isEmpty(); key++) LockSupport.parkNanos(1_000_000);
-        System.out.println("has a lease");
+        boolean wasStable = false;
         long token = 0;
         long from = 0;
         long to = 0;
         long reported = 0;
         while (true) {
+            boolean isStable = ring.isStable();
+            if (isStable && !wasStable) System.out.println("has a lease");
+            wasStable = isStable;
             long before = System.nanoTime();
             long now = ring.fencingToken("leader").orElse(0);
             long after = System.nanoTime();

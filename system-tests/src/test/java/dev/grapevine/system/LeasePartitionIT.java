@@ -42,8 +42,9 @@ class LeasePartitionIT {
                 for (int host : HOSTS) members.add(start(network, host));
                 // Two members elect an owner too, but could not do without it.
                 for (ChildProcess member : members) member.awaitOutput("^has a lease$");
-                int leader = awaitOwnerAmong(HOSTS).host;
                 for (int i = 1; i <= partitions; i++) {
+                    int leader = awaitOwnerAmong(HOSTS).host; // another one, if the last is damped
+
                     List<Integer> others =
                             HOSTS.stream().filter(host -> host != leader).toList();
                     if (i % 2 == 0) { // first one link, so that the two voters' promises end at different times
@@ -55,8 +56,10 @@ class LeasePartitionIT {
                     Tenure successor = awaitOwnerAmong(others);
                     System.out.printf(
                             "partition %d: a new owner after %d ms%n", i, (successor.fromNanos - cutNanos) / 1_000_000);
+                    ChildProcess returning = members.get(leader - 1);
+                    int offset = returning.output().length();
                     network.heal(List.of(leader), others);
-                    awaitOwnerAmong(List.of(leader));
+                    await().atMost(TIMEOUT).until(() -> returning.output().indexOf("has a lease", offset) >= 0);
                 }
             } finally {
                 for (ChildProcess member : members) member.close();

@@ -13,9 +13,11 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
 import dev.grapevine.sim.scenario.Footprint;
 import dev.grapevine.transport.TransportMode;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -207,5 +209,23 @@ class GoneForGoodTest {
         assertThat(Footprint.of(cluster.host(0).machine()) - before)
                 .as("bytes: slots in arrays, but no object for each pod")
                 .isLessThan(300 * 100);
+    }
+
+    @Test
+    void aPodThatIsStoppedAsItsPartitionHealsHandsOverItsWrites() {
+        AtomicBoolean isCutOff = new AtomicBoolean();
+        cluster.seedProvider(node -> {
+            if (isCutOff.get() && node.name().equals("node-2")) throw new IOException("unreachable");
+            return addresses(cluster.up());
+        });
+        run(10);
+        Fault cut = cluster.partition(2);
+        isCutOff.set(true);
+        run(400);
+        cluster.node(2).state().counter("orders").add(1).join();
+        cut.heal();
+        isCutOff.set(false);
+        cluster.node(2).close();
+        assertThat(cluster.node(0).state().counter("orders").value()).isEqualTo(1);
     }
 }

@@ -31,6 +31,7 @@ final class CachePeers implements AutoCloseable {
     private final NodeState<String> state;
     private final String key;
     private final Runnable clear;
+    private final Runnable clearOthers;
     private final List<Subscription> subscriptions;
 
     // Guarded by this. Node state is dropped with its member, maybe before the listener hears of that.
@@ -42,8 +43,12 @@ final class CachePeers implements AutoCloseable {
     private boolean isClosed;
     private Subscription timer = () -> {};
 
-    /** @param key in the node state of each member that has the cache */
-    CachePeers(Grapevine node, String key, Runnable clear) {
+    /**
+     * @param key in the node state of each member that has the cache
+     * @param clearOthers also reaches the members that started too late to know of one that is gone
+     */
+    CachePeers(Grapevine node, String key, Runnable clear, Runnable clearOthers) {
+        this.clearOthers = clearOthers;
         this.node = node;
         this.state = node.state().nodeState(Codec.STRING);
         this.key = key;
@@ -120,6 +125,7 @@ final class CachePeers implements AutoCloseable {
         timer.close();
         if (isClosed) return;
         clear.run();
+        if (isAnyGone && !interval.equals(FIRST_INTERVAL)) clearOthers.run();
         boolean doubles = failed.isEmpty() || interval.compareTo(MAX_INTERVAL_WHILE_FAILED) < 0;
         timer = node.every(interval, () -> clearRepeatedly(doubles ? interval.multipliedBy(2) : interval));
     }

@@ -40,7 +40,7 @@ final class EvictionChannel implements AutoCloseable {
                 topic.onLost(loss -> evict.accept(KeyIds.ANY)),
                 node.onMember(this::onMember),
                 node.state().nodeState(Codec.STRING).onKeyChange(topic.name(), this::onHasEvicted));
-        this.peers = new CachePeers(node, topic.name(), () -> evict.accept(KeyIds.ANY));
+        this.peers = new CachePeers(node, topic.name(), () -> evict.accept(KeyIds.ANY), () -> publish(KeyIds.ANY));
     }
 
     /** Sends an eviction. If the node rejects it, the next one that it accepts is followed by one of all keys. */

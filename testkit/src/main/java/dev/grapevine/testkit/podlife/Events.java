@@ -169,6 +169,7 @@ final class Events {
         for (Pod pod : pods) {
             pod.isTerminating = true;
             pod.isForceDeleted = true;
+            pod.mayLoseData = true;
         }
     }
 
