@@ -5,10 +5,12 @@ import dev.grapevine.ring.RingEvent.CallArbiter;
 import dev.grapevine.runtime.Driver;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Performs the calls of the {@link Arbiter} that a node's rings ask for, and gives the machine their results. Thread-safe. */
 final class ArbiterCalls {
@@ -53,7 +55,7 @@ final class ArbiterCalls {
         String key = cluster + "/" + call.ring();
         String next = call.next();
         try {
-            if (next != null && arbiter.compareAndSet(key, call.expected(), next))
+            if (next != null && write(key, call.expected(), next))
                 return new ArbiterResult(call.ring(), call.id(), next, "");
             String value = arbiter.read(key).orElse(null);
             if (next != null && Objects.equals(value, call.expected()))
@@ -61,6 +63,17 @@ final class ArbiterCalls {
             return new ArbiterResult(call.ring(), call.id(), value, "");
         } catch (Throwable e) { // also a LinkageError, from a missing driver or library
             return failure(call, "failed: " + BlockingCalls.describe(e));
+        }
+    }
+
+    private boolean write(String key, @Nullable String expected, String next) throws Exception {
+        try {
+            return arbiter.compareAndSet(key, expected, next);
+        } catch (InterruptedException e) {
+            throw e;
+        } catch (Exception e) {
+            if (arbiter.read(key).equals(Optional.of(next))) return true; // only the reply was lost
+            throw e;
         }
     }
 

@@ -64,7 +64,9 @@ final class ArbiterClient {
         if (asOf == null) return;
         String value = result.value();
         ArbiterRecord parsed = value == null ? ArbiterRecord.NONE : ArbiterRecord.parse(value);
-        error = parsed == null ? "the arbiter's record is malformed: delete it" : result.error();
+        error = parsed == null
+                ? "the arbiter's record is malformed: delete it while the members are connected"
+                : result.error();
         if (parsed == null || !error.isEmpty()) return;
         calls.clear(); // one that overlaps this call may have seen an older value
         if (!Objects.equals(value, text)) {

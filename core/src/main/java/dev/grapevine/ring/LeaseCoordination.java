@@ -443,7 +443,7 @@ final class LeaseCoordination implements Coordination {
         if (!reachesQuorum) return recovery.blocker().isEmpty() ? "waiting for a quorum of voters" : recovery.blocker();
         if (reachableVoters >= configuration.leaseQuorum())
             return hasArbiter() && holder.hasEntry()
-                    ? "waiting for a lease, for which the voters must reach the arbiter or all members on several hosts"
+                    ? "waiting for a lease: the voters need the arbiter after a member has crashed or gone missing, and while all are on one host"
                     : "waiting for a lease";
         return Recovery.tooFew(configuration.leaseQuorum(), reachableVoters, missingVoters);
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.membership.Member;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.TreeMap;
@@ -54,9 +55,15 @@ final class SizeLimit {
                 : ByteBuffer.wrap(value).getLong();
         if (bytes <= 0) announced.remove(key.owner());
         else announced.put(key.owner(), bytes);
+        updateLowest();
+    }
+
+    /** A failed member holds no writer back. If it returns to more than it can hold, it overflows. */
+    void updateLowest() {
         Limit next = own;
         for (Map.Entry<String, Long> other : announced.entrySet())
-            if (other.getValue() < next.dataBytes) next = new Limit(other.getKey(), other.getValue());
+            if (other.getValue() < next.dataBytes && isLive(other.getKey()))
+                next = new Limit(other.getKey(), other.getValue());
         lowest = next;
     }
 
@@ -68,7 +75,9 @@ final class SizeLimit {
                 && (isAnnounced
                         || lowest.equals(own)
                                 && (matters(false) || matters(true))
-                                && !announced.containsValue(own.dataBytes));
+                                && announced.entrySet().stream()
+                                        .noneMatch(
+                                                other -> other.getValue() == own.dataBytes && isLive(other.getKey())));
         if (isNeeded == isAnnounced) return;
         StateKey key = StateKey.nodeState(own.member, Namespaces.SIZE_LIMIT);
         Value value =
@@ -76,6 +85,10 @@ final class SizeLimit {
         if (isNeeded) context.store.put(context.nodeStateOrigin, key, null, value, 0);
         else context.store.remove(context.nodeStateOrigin, key, null);
         context.onLocalWrite(context.nodeStateOrigin);
+    }
+
+    private boolean isLive(String name) {
+        return context.members.get(name) instanceof Member member && member.isLive();
     }
 
     private boolean matters(boolean isControl) {

@@ -430,6 +430,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         }
         rounds.onMembersChanged();
         counterWriter.onMembersChanged();
+        limit.updateLowest();
         lwwTombstones.onMembersChanged();
         if (context.members.liveHash() != context.view.hash()) updateView();
         stability.prune();

@@ -12,6 +12,7 @@ import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.RejectedException;
 import dev.grapevine.ReplicatedState;
 import dev.grapevine.Service;
+import dev.grapevine.WriteResult;
 import dev.grapevine.core.RejectionReason;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Test;
 
 class StateLimitsTest {
     private static final int SMALL_HEAP = 64 << 20;
@@ -209,5 +211,17 @@ class StateLimitsTest {
                     .isInstanceOfSatisfying(
                             RejectedException.class, e -> assertThat(e.reason()).isEqualTo(RejectionReason.TOO_LARGE));
         assertThat(map.keys()).isEmpty();
+    }
+
+    @Test
+    void aFailedSmallMemberHoldsNoWriterBack() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            start(cluster, i -> i == 2);
+            LwwMap<byte[]> map = map(cluster.node(0), "m");
+            fill(key -> map.put(key, new byte[LARGE]).thenCompose(WriteResult::replicatedToAll));
+            cluster.powerOff(2);
+            cluster.runFor(Duration.ofSeconds(10));
+            assertThat(map.put("more", new byte[LARGE]).join()).isNotNull();
+        }
     }
 }

@@ -233,4 +233,19 @@ class ClusterCacheTest {
         cluster.runFor(Duration.ofSeconds(15));
         assertThat(cached("k")).containsOnlyNulls();
     }
+
+    @Test
+    void aLaterMemberIsToldOfOneThatMayEvictUnheard() {
+        cluster.runFor(SECOND);
+        cluster.partition(2);
+        cluster.runFor(Duration.ofSeconds(15));
+        cluster.await(cluster.node(0).forceLeave(cluster.node(2).name()));
+        cluster.runFor(SECOND);
+        caches.add(cacheOn(cluster.add()));
+        cluster.runFor(Duration.ofSeconds(10));
+        load("k");
+        caches.get(2).invalidate("k");
+        cluster.runFor(Duration.ofSeconds(30));
+        assertThat(cached("k")).containsOnlyNulls();
+    }
 }
