@@ -145,7 +145,9 @@ final class LeaseCoordination implements Coordination {
             case Accepted accepted -> toProposer(accepted.epoch(), message, context);
             case Rejected rejected -> toProposer(rejected.epoch(), message, context);
             case Commit(Configuration next) -> {
-                boolean isSuperseded = next.epoch() < recoveryEpoch && now < recoveryUntilNanos;
+                boolean isSuperseded = next.epoch() < recoveryEpoch
+                        && now < recoveryUntilNanos
+                        && !(recovery.usesArbiter() && next.entry(process) != null);
                 if (next.epoch() > configuration.epoch() && !isSuperseded) adopt(next, context);
             }
             case Fetch() -> context.send(from, new Commit(configuration));
@@ -212,6 +214,7 @@ final class LeaseCoordination implements Coordination {
         configuration = next;
         term.onConfiguration(next, context.nowNanos());
         adoptedNanos = context.nowNanos();
+        recoveringSinceNanos = Long.MAX_VALUE;
         recoveryUntilNanos = 0;
         recovery.onConfiguration(next);
         lease.onConfiguration(next);
@@ -235,10 +238,10 @@ final class LeaseCoordination implements Coordination {
         long highestToken = Math.max(Math.max(configuration.epoch(), recoveryEpoch), context.persistedToken());
         boolean isBusy = lease.reachesQuorum(now) || holder.isLeased() || configuration.epoch() > poll.epoch();
         if (poll.nextEpoch() == 0) isBusy |= now < recoveryUntilNanos || recovery.awaitsSeeds(context);
-        else if (poll.nextEpoch() != recoveryEpoch)
-            isBusy |= poll.nextEpoch() <= highestToken || recovery.usesArbiter() && now < recoveryUntilNanos;
+        else if (poll.nextEpoch() != recoveryEpoch) isBusy |= poll.nextEpoch() <= highestToken;
         if (!isBusy && poll.nextEpoch() > recoveryEpoch) {
-            giveUpVote(context);
+            // Of concurrent takeovers the arbiter picks one, so this node takes part in all under one id.
+            if (!recovery.usesArbiter() || now >= recoveryUntilNanos) giveUpVote(context);
             recoveryEpoch = poll.nextEpoch();
             recoveryUntilNanos = now + time.promiseNanos() + Math.max(time.promiseNanos(), recoveryWaitNanos(now));
         }

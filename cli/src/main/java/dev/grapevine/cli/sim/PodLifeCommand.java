@@ -20,7 +20,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code grapevine sim pod-life}: runs {@link PodLife} with one seed or many. */
 @Command(
@@ -59,6 +61,9 @@ public final class PodLifeCommand implements Callable<Integer> {
 
     @Mixin
     private Output.Seeded output = new Output.Seeded();
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
 
     /** The {@code --json} document. */
     record Result(boolean passed, List<Report> runs) {}
@@ -101,6 +106,9 @@ public final class PodLifeCommand implements Callable<Integer> {
         AtomicInteger last = new AtomicInteger();
         Report report = life.run(day -> onDays.accept(day - last.getAndSet(day)));
         onDays.accept(days - last.get());
+        if (seeds > 1 && !report.passed())
+            spec.commandLine().getErr().println(report.verdict()); // many seeds take long
+
         return report;
     }
 

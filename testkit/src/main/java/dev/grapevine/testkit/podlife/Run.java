@@ -22,13 +22,16 @@ import org.jspecify.annotations.Nullable;
 final class Run {
     private static final Duration TICK = Duration.ofMillis(500);
     private static final int TICKS_PER_REQUEST = 8;
-    private static final int FIRST_DAY_REQUESTS = 600; // of the 20,000 that a whole day would have
+    private static final int REQUESTS_PER_DAY = 600; // on the two days that are measured
     private static final double RECOVERY_SECONDS = 30;
     private static final double PROGRESS_DEADLINE_SECONDS = 600; // as for a Deployment
     private static final double MAX_GROWTH = 1.2;
 
     /** Longer than departed members and the markers of removed keys are kept. */
     private static final Duration NIGHT = Duration.ofMinutes(23);
+
+    /** Longer than topics remember a publisher. In shortened time, that would cover the whole year. */
+    private static final Duration SKIPPED = Duration.ofHours(25);
 
     private static final Duration MEASUREMENT = Duration.ofMinutes(2);
 
@@ -90,7 +93,7 @@ final class Run {
         tick();
         happen("installation", new Events.Running(plan.replicas + " replicas"));
         if (violations.isEmpty()) happen(Events.Kind.ROLLOUT.label(), events.begin(Events.Kind.ROLLOUT));
-        Report.Usage first = measure(FIRST_DAY_REQUESTS);
+        Report.Usage first = measure();
         long count = Math.ceilDiv((long) plan.days * Events.Kind.PER_YEAR, 365);
         for (long done = 0; done < count && violations.isEmpty(); ) {
             day = (int) (1 + done * plan.days / count);
@@ -101,7 +104,7 @@ final class Run {
             day = plan.days;
             happen(Events.Kind.AUTOSCALING.label(), events.scaleTo(plan.replicas));
         }
-        Report.Usage last = measure(Math.max(2 * StateCheck.KEYS, 4 * plan.replicas));
+        Report.Usage last = measure();
         if (first != null
                 && last != null
                 && (last.heapBytes() > MAX_GROWTH * first.heapBytes()
@@ -243,13 +246,14 @@ final class Run {
     }
 
     /** Measures after some requests and a quiet night. */
-    private Report.@Nullable Usage measure(int requests) {
+    private Report.@Nullable Usage measure() {
         if (!violations.isEmpty()) return null;
-        for (int i = 0; i < requests; i++) {
+        for (int i = 0; i < REQUESTS_PER_DAY; i++) {
             serveRequest();
             cluster.runFor(TICK);
         }
         isServing = false;
+        platform.skip(SKIPPED);
         cluster.runFor(NIGHT);
         long before = mean(host -> host.traffic().bytesSent());
         cluster.runFor(MEASUREMENT);

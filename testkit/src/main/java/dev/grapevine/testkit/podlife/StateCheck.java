@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
 /** Keeps writing new keys and removing the oldest, and checks that no write is lost and no removed key returns. */
 @SuppressWarnings("FutureReturnValueIgnored") // a write may fail during a fault, and then promises nothing
 final class StateCheck implements Application {
-    static final int KEYS = 20;
+    private static final int KEYS = 20;
 
     private final Set<String> replicated = new TreeSet<>(); // on a quorum, and not removed since
     private final Set<String> removing = new TreeSet<>();

@@ -54,4 +54,10 @@ class PodLifeTest {
         assertThat(PodLife.of(1).replicas(1).deploy(broken).run().verdict())
                 .endsWith("after 30 s, the books do not balance");
     }
+
+    /** In this seed two members begin a takeover at the same instant. */
+    @Test
+    void aSplitVoteCostsNoTime() {
+        assertThat(PodLife.of(5).days(1).run().events().getFirst().recovery()).isLessThan(15);
+    }
 }
