@@ -22,10 +22,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -102,6 +105,14 @@ final class NodeStore implements AutoCloseable {
                 if (address != null) peers.add(new KnownPeer(name, address));
             }
         return peers;
+    }
+
+    /** Makes {@link #restore} deterministic. The order in the log depends on the timing of the thread that wrote it. */
+    void sortRecovered() {
+        Map<Key, byte[]> sorted = new TreeMap<>(Comparator.comparing(Key::bytes, Arrays::compare));
+        sorted.putAll(recovered);
+        recovered.clear();
+        recovered.putAll(sorted);
     }
 
     private long fencingToken() {

@@ -55,4 +55,21 @@ public record NodeSettings(
                 protocols,
                 transport);
     }
+
+    /** Returns a copy with different protocol settings. */
+    public NodeSettings withProtocols(ProtocolSettings protocols) {
+        return new NodeSettings(
+                cluster,
+                name,
+                generation,
+                address,
+                tags,
+                keys,
+                secret,
+                membership,
+                rumors,
+                knownPeers,
+                protocols,
+                transport);
+    }
 }

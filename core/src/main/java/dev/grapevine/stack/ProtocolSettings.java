@@ -53,4 +53,9 @@ public record ProtocolSettings(
     public ProtocolSettings withPersistState(boolean persist) {
         return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persist);
     }
+
+    /** Returns a copy with a different {@link #historyNanos}. */
+    public ProtocolSettings withHistoryNanos(long nanos) {
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, nanos, persistState);
+    }
 }

@@ -10,6 +10,7 @@ import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
+import dev.grapevine.stack.NodeSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -21,6 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
@@ -45,6 +47,7 @@ public final class SimulatedCluster implements AutoCloseable {
     private final List<Deployment<?>> deployments = new ArrayList<>();
     private IntFunction<Grapevine.Builder> settings;
     private IntFunction<IpStack> ipStacks = index -> IpStack.IPV4;
+    private UnaryOperator<NodeSettings> adjustment = UnaryOperator.identity();
     private boolean seedsByName;
     private Optional<SeedProvider> seedProvider = Optional.empty();
 
@@ -170,6 +173,19 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
+     * Restarts all nodes so that they remember rumors and the publishers of topics for this long instead of a day, for a
+     * test that shortens idle time. It should exceed the test's longest partition.
+     *
+     * @throws IllegalArgumentException if it is less than a minute
+     */
+    public void messageHistory(Duration time) {
+        if (time.toMinutes() < 1)
+            throw new IllegalArgumentException("messageHistory must be at least a minute: " + time);
+        adjustment = node -> node.withProtocols(node.protocols().withHistoryNanos(time.toNanos()));
+        settings(settings);
+    }
+
+    /**
      * Creates an instance of your application on every node, including nodes that start later.
      *
      * @param factory called with each node as it starts
@@ -183,6 +199,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     private Grapevine boot(int index) {
         if (index < nodes.size()) for (Deployment<?> deployment : deployments) deployment.forget(nodes.get(index));
+        hosts.get(index).adjustment = adjustment;
         Grapevine.Builder builder = settings.apply(index);
         seedProvider.ifPresent(builder::seedProvider);
         for (int i = 0, left = seedProvider.isPresent() ? 0 : SEEDS; i < hosts.size() && left > 0; i++) {

@@ -19,6 +19,7 @@ import dev.grapevine.wire.ProcessSecret;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,9 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     private final RandomGenerator random;
     private final Host host;
     private @Nullable VirtualDriver driver;
+
+    /** Applies to the processes that start from now on. */
+    UnaryOperator<NodeSettings> adjustment = UnaryOperator.identity();
 
     VirtualHost(Simulation simulation, VirtualTime time, Map<Class<?>, Object> shared, RandomGenerator random) {
         this.simulation = simulation;
@@ -97,7 +101,7 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
 
     @Override
     public NodeSettings adjusted(NodeSettings settings) {
-        return settings;
+        return adjustment.apply(settings);
     }
 
     @Override

@@ -8,7 +8,6 @@ import dev.grapevine.sim.Partition;
 import dev.grapevine.testkit.InMemoryArbiter;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -40,7 +39,6 @@ final class Platform implements SeedProvider {
     private @Nullable Pod booting;
     private int starts;
     private int addresses;
-    private Duration skipped = Duration.ZERO;
 
     /** @param beforeExit is told whether the process may take data with it */
     Platform(
@@ -74,12 +72,6 @@ final class Platform implements SeedProvider {
 
     double now() {
         return cluster.simulation().nowNanos() / 1e9;
-    }
-
-    /** Moves all wall clocks forward. The nodes take that for a suspend, and so let go of what they keep for this long. */
-    void skip(Duration time) {
-        skipped = skipped.plus(time);
-        for (Pod pod : pods) cluster.simulation().setWallOffset(cluster.host(pod.host), skipped.toMillis());
     }
 
     int starts() {
@@ -145,7 +137,6 @@ final class Platform implements SeedProvider {
     }
 
     private void start(Pod pod) {
-        cluster.simulation().setWallOffset(cluster.host(pod.host), skipped.toMillis());
         booting = pod;
         pod.hasStarted = true;
         pod.node = cluster.start(pod.host);

@@ -30,8 +30,8 @@ final class Run {
     /** Longer than departed members and the markers of removed keys are kept. */
     private static final Duration NIGHT = Duration.ofMinutes(23);
 
-    /** Longer than topics remember a publisher. In shortened time, that would cover the whole year. */
-    private static final Duration SKIPPED = Duration.ofHours(25);
+    /** Shortened like the idle time, since the usual day would cover the whole year. It still outlasts every fault. */
+    private static final Duration MESSAGE_HISTORY = Duration.ofMinutes(20);
 
     private static final Duration MEASUREMENT = Duration.ofMinutes(2);
 
@@ -55,6 +55,7 @@ final class Run {
         this.plan = plan;
         this.cluster = cluster;
         this.volumes = volumes;
+        cluster.messageHistory(MESSAGE_HISTORY);
         platform = new Platform(cluster, plan.replicas, this::settings, this::beforeExit);
         controller = new Controller(platform, plan.replicas, plan.hasVolumes);
         events = new Events(platform, controller);
@@ -253,7 +254,7 @@ final class Run {
             cluster.runFor(TICK);
         }
         isServing = false;
-        platform.skip(SKIPPED);
+
         cluster.runFor(NIGHT);
         long before = mean(host -> host.traffic().bytesSent());
         cluster.runFor(MEASUREMENT);

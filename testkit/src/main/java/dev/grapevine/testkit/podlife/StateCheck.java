@@ -87,10 +87,15 @@ final class StateCheck implements Application {
                             && set(node).elements().equals(set(first).elements()),
                     node,
                     "has other state than " + first.name());
+            List<String> instances = node.services().find("pod-life").stream()
+                    .map(instance -> instance.node().name())
+                    .sorted()
+                    .toList();
             require(
-                    node.services().find("pod-life").size() == nodes.size(),
+                    instances.equals(
+                            nodes.stream().map(Grapevine::name).sorted().toList()),
                     node,
-                    "does not list exactly the running instances");
+                    "lists the instances " + instances);
         }
         removing.removeIf(key -> !keys.contains(key) && removed.add(key));
     }
