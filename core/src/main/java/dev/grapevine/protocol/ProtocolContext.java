@@ -53,7 +53,7 @@ public interface ProtocolContext {
         return "";
     }
 
-    /** Returns what the seed providers list besides the live members; null while one of them fails. */
+    /** Returns what the seed providers list besides the live members; null while one fails or has dropped this node. */
     default @Nullable List<Address> unreachableSeeds() {
         return List.of();
     }

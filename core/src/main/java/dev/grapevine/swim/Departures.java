@@ -68,6 +68,7 @@ final class Departures {
     void onAck(Member holder, long probedNanos) {
         if (context.table.failed() == 0 || !holder.isLive()) return;
         for (MemberState state : context.table.addresses.failedAt(holder.address()))
-            if (state.sinceNanos() <= probedNanos) memberList.remove(state, holder.name(), Cause.REPLACED);
+            if (state.sinceNanos() < probedNanos && !state.member.name().equals(holder.name()))
+                memberList.remove(state, holder.name(), Cause.REPLACED);
     }
 }

@@ -325,7 +325,7 @@ public final class Membership {
         return seeds.coldStartBlocker(context.nowNanos);
     }
 
-    /** Returns what the seed providers list besides the live members; null while one of them fails. */
+    /** Returns what the seed providers list besides the live members; null while one fails or has dropped this node. */
     public @Nullable List<Address> unreachableSeeds() {
         return seeds.unreachableProvided();
     }

@@ -29,6 +29,9 @@ final class ProvidedSeeds {
     private List<SeedName> running = List.of();
     private BiConsumer<Set<Address>, Boolean> listingListener = (addresses, coversAll) -> {};
     private boolean isCurrent;
+    private boolean wasListed;
+    private boolean isDropped; // this node, as after a force deletion
+
     private boolean hasUnjoinedReadySeed; // as of the last list or retry, while seeds were awaited
     private boolean isInUse;
     private boolean isComplete; // every provider has answered
@@ -80,7 +83,10 @@ final class ProvidedSeeds {
     private void publishListing(boolean coversAll) {
         Set<Address> runningAt = new HashSet<>();
         for (SeedName name : running) runningAt.addAll(addresses(name));
-        if (runningAt.stream().anyMatch(this::isOwn)) listingListener.accept(runningAt, coversAll);
+        boolean isListed = runningAt.stream().anyMatch(this::isOwn);
+        wasListed |= isListed;
+        isDropped = wasListed && !isListed;
+        if (isListed) listingListener.accept(runningAt, coversAll);
     }
 
     private List<Address> addresses(SeedName name) {
@@ -113,10 +119,10 @@ final class ProvidedSeeds {
         return true;
     }
 
-    /** Returns the listed addresses that no live member has; null while a provider fails. */
+    /** Returns the listed addresses that no live member has; null while a provider fails or has dropped this node. */
     @Nullable
     List<Address> unreachable() {
-        return isInUse && !isCurrent
+        return isInUse && !isCurrent || isDropped
                 ? null
                 : listed.stream().filter(address -> !isJoined(address)).sorted().toList();
     }

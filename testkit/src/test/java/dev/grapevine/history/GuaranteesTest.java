@@ -128,4 +128,10 @@ class GuaranteesTest {
     void onlyTheRememberedPeerAcceptsAJoinAtItsAddress() {
         assertThat(Outcome.of(743_555_371_464L, false).violations()).isEmpty();
     }
+
+    /** In this seed a member was declared failed as a probe to it began, and its own ack passed for that of a successor. */
+    @Test
+    void aMemberDoesNotReplaceItself() {
+        assertThat(Outcome.of(155_842_894_990L, false).violations()).isEmpty();
+    }
 }

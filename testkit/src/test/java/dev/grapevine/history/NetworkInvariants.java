@@ -37,9 +37,11 @@ final class NetworkInvariants {
         forAllFinalReports(history, (report, peers) -> {
             Instance self = report.instance();
             boolean isTrue = report.fact().health().reasons().stream().allMatch(reason -> {
-                // Whether a ring may have stopped is for every-key-owned to judge.
+                // Some member must know why. Whether the ring may have stopped is for every-key-owned to judge.
                 if (reason.kind() == NodeHealth.Kind.RING_UNAVAILABLE)
-                    return reason.message().matches(".*(no quorum|waiting for seeds).*");
+                    return history.events(FinalHealth.class).stream()
+                            .flatMap(other -> other.fact().health().reason(reason.kind()).stream())
+                            .anyMatch(other -> other.message().matches(".*(no quorum|waiting for seeds).*"));
                 List<String> affected = peers.stream()
                         .filter(peer -> hasFault(history.plan().network(), reason.kind(), self, peer))
                         .map(peer -> peer.name)

@@ -33,6 +33,9 @@ final class Run {
     /** Shortened like the idle time, since the usual day would cover the whole year. It still outlasts every fault. */
     private static final Duration MESSAGE_HISTORY = Duration.ofMinutes(20);
 
+    /** A pod that flaps again sooner is quarantined for twice as long, so this idle time cannot be left out. */
+    private static final double FLAP_MEMORY_SECONDS = 1_000;
+
     private static final Duration MEASUREMENT = Duration.ofMinutes(2);
 
     private final PodLife plan;
@@ -50,6 +53,7 @@ final class Run {
     private int day = 1;
     private boolean isServing = true;
     private boolean hasOverlap;
+    private double lastPausesSeconds;
 
     Run(PodLife plan, SimulatedCluster cluster, Volumes volumes) {
         this.plan = plan;
@@ -150,6 +154,10 @@ final class Run {
         Events.Kind kind = Events.Kind.draw(platform.random);
         Events.Kind second = Events.Kind.draw(platform.random);
         hasOverlap = platform.random.nextInt(3) == 0 && kind != second;
+        if (kind == Events.Kind.PAUSES || hasOverlap && second == Events.Kind.PAUSES) {
+            runFor(lastPausesSeconds + FLAP_MEMORY_SECONDS - platform.now());
+            lastPausesSeconds = platform.now();
+        }
         List<Report.Event> begun = new ArrayList<>(List.of(begin(kind.label(), events.begin(kind))));
         if (hasOverlap) {
             runFor(platform.random.nextDouble(8));
