@@ -170,7 +170,6 @@ class SelfHealingRingTest {
     void anEvictedMemberCannotTakeOverWhenTheOthersLoseTheArbiter() {
         start(3, 1);
         cluster.partition(2);
-        deleted.set(2);
         run(60);
         assertThat(reason(2, NodeHealth.Kind.RING_UNAVAILABLE)).contains("runs on members that this node cannot reach");
         reachesArbiter = index -> index == 2;
