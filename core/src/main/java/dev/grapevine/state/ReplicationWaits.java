@@ -95,6 +95,10 @@ final class ReplicationWaits {
         timeouts.set(wait, deadlineNanos);
     }
 
+    boolean isEmpty() {
+        return queues.isEmpty();
+    }
+
     void onViewChanged() {
         viewChanges++;
     }

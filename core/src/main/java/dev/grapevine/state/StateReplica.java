@@ -405,6 +405,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case Input.MembershipChanged(MembershipEvent change) -> change instanceof MembershipEvent.SelfChanged;
             default -> false;
         };
+        needsFreshView |= !waits.isEmpty() && context.view.size() < node.liveMembers(); // as when this node joins
         boolean needsNoMembers = switch (input) {
             case Input.Received(Address from, StateMessage message) ->
                 message instanceof Summary summary && Arrays.equals(summary.hashes(), new int[1]);
