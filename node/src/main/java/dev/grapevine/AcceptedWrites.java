@@ -34,10 +34,9 @@ final class AcceptedWrites {
     /** Adds an update, unless the batch would grow by more than {@code room} bytes. */
     boolean add(StateKey key, Update update, long nowNanos, long room) {
         Slot old = slots.get(key);
-        // A replaced write keeps a quarter of its credit. That bounds what is acknowledged and not applied, and
-        // throughput
-        // falls gradually with the number of keys, not all at once where they stop fitting a batch.
-        long growth = update.queuedBytes() - (old == null ? 0 : old.update.queuedBytes() * 3 / 4);
+        // A replaced write keeps half of its credit. That bounds what is acknowledged and not applied,
+        // and lets throughput fall gradually with the number of keys, not at once where they stop fitting a batch.
+        long growth = update.queuedBytes() - (old == null ? 0 : old.update.queuedBytes() / 2);
         if (growth > room) return false;
         Update merged = update;
         if (old != null && old.update instanceof Increment earlier && update instanceof Increment later) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Applies local writes in order. They wait here while {@link Followers} are too far behind, except for control data. */
 final class WriteQueue {
     private static final int MAX_WRITES_PER_INPUT = 2048; // so that probes are answered in between
-    private static final long MAX_CREDIT_BYTES = 2 << 20; // about what the event loop applies in a few milliseconds
+    private static final long MAX_CREDIT_BYTES = 4 << 20; // 10,000 small writes, which the event loop applies at once
     private static final int DELTA_OVERHEAD_BYTES = 24;
     private static final int MAX_GROWTH_PER_QUEUED_BYTE = 2; // a long key with a deadline, in a new collection
 
