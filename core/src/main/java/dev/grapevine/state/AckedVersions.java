@@ -1,9 +1,13 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.state.StateMessage.OriginVersion;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -33,9 +37,29 @@ final class AckedVersions {
 
     /** Asks the members that have not acknowledged this version. */
     Watches.Watch ask(Origin origin, long version) {
-        return watches.start(VersionVector.of(origin, version), 0, membersWith(origin, version), acks -> {
+        return ask(origin, version, new BitSet());
+    }
+
+    /** Likewise, but asks the {@code deferred} ones only if the others do not suffice. */
+    Watches.Watch ask(Origin origin, long version, BitSet deferred) {
+        return watches.start(VersionVector.of(origin, version), 0, membersWith(origin, version), deferred, acks -> {
             for (int i = acks.nextSetBit(0); i >= 0; i = acks.nextSetBit(i + 1)) onAck(origin, i, version);
         });
+    }
+
+    /** Returns all members except the {@code count} that have acknowledged most and are no followers; none if so many have not acknowledged anything. */
+    BitSet allButFastest(Origin origin, int count, List<Address> followers) {
+        BitSet others = new BitSet();
+        long[] versions = byOrigin.getOrDefault(origin.hash(), new long[0]);
+        List<Integer> candidates = new ArrayList<>();
+        for (int i = 0; i < versions.length; i++)
+            if (versions[i] > 0 && i != context.view.selfIndex() && !followers.contains(context.addressOf(i)))
+                candidates.add(i);
+        if (candidates.size() < count) return others;
+        candidates.sort(Comparator.comparingLong(member -> -versions[member]));
+        others.set(0, versions.length);
+        for (int member : candidates.subList(0, count)) others.clear(member);
+        return others;
     }
 
     private void onAck(Origin origin, int member, long version) {

@@ -121,13 +121,14 @@ final class Followers {
         follower.state = isCatchingUp && !isNear ? State.CATCH_UP : State.REPLICATE;
     }
 
-    /** Returns how many followers are pulling an origin, so that they acknowledge its writes without being asked. */
-    int pulling(Origin origin) {
-        int count = 0;
-        for (Follower follower : followers.values())
+    /** Returns the followers that are pulling an origin, so that they acknowledge its writes without being asked. */
+    List<Address> pulling(Origin origin) {
+        List<Address> peers = new ArrayList<>();
+        followers.forEach((key, follower) -> {
             if (follower.paces(origin.hash())
-                    && context.nowNanos - follower.heardNanos < context.settings.intervalNanos()) count++;
-        return count;
+                    && context.nowNanos - follower.heardNanos < context.settings.intervalNanos()) peers.add(key.peer);
+        });
+        return peers;
     }
 
     /** Returns how many more bytes fit the window. Stops waiting for followers that are silent or stay slow. */

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Timers;
@@ -181,10 +182,23 @@ final class ReplicationWaits {
         if (queue.watches.size() >= MAX_WATCHES
                 || queue.watches.ceilingKey(highest) != null
                 || context.view.isFull(acked.membersWith(goal.origin, highest))) return;
-        boolean pullsSuffice = spreader.pullingFollowers(goal.origin) + 1 >= requiredReplicas(goal);
-        long dueNanos = pullsSuffice ? queue.progressNanos + intervalNanos / 4 : context.nowNanos;
-        if (mayAsk && dueNanos <= context.nowNanos) queue.watches.put(highest, acked.ask(goal.origin, highest));
-        else context.schedule(ReplicaContext.Timer.WATCH, dueNanos);
+        List<Address> followers = spreader.pullingFollowers(goal.origin);
+        int lacking = requiredReplicas(goal) - 1 - followers.size();
+        long stalledNanos = queue.progressNanos + intervalNanos / 4;
+        long dueNanos = lacking <= 0 ? stalledNanos : context.nowNanos;
+        if (!mayAsk || dueNanos > context.nowNanos) {
+            context.schedule(ReplicaContext.Timer.WATCH, dueNanos);
+            return;
+        }
+        // Thrifty, as in EPaxos (Moraru et al., 2013, section 6.2): while a stream flows, ask no more members than
+        // needed.
+        boolean isThrifty = !followers.isEmpty() && context.nowNanos < stalledNanos;
+        queue.watches.put(
+                highest,
+                acked.ask(
+                        goal.origin,
+                        highest,
+                        isThrifty ? acked.allButFastest(goal.origin, lacking, followers) : new BitSet()));
     }
 
     /** Returns how many members must have the write; {@link Integer#MAX_VALUE} while the cluster's size is unknown. */

@@ -72,6 +72,11 @@ final class Watches {
      * @param onAcks gets all acks so far, whenever there are more; never during this call
      */
     Watch start(VersionVector target, long agreement, BitSet known, Consumer<BitSet> onAcks) {
+        return start(target, agreement, known, new BitSet(), onAcks);
+    }
+
+    /** Likewise, but leaves the {@code deferred} members to the first retry, which then comes sooner. */
+    Watch start(VersionVector target, long agreement, BitSet known, BitSet deferred, Consumer<BitSet> onAcks) {
         List<OriginVersion> versions = new ArrayList<>(target.size());
         for (int i = 0; i < target.size(); i++)
             versions.add(new OriginVersion(target.origin(i).hash(), target.version(i), 0));
@@ -79,7 +84,7 @@ final class Watches {
         watch.acks.or(known);
         watch.startedNanos = context.nowNanos;
         own.put(watch.id, watch);
-        ask(watch);
+        ask(watch, deferred);
         return watch;
     }
 
@@ -91,21 +96,25 @@ final class Watches {
         if (watch != null && own.remove(watch.id) != null) timers.cancel(watch.id);
     }
 
-    private void ask(Watch watch) {
+    private void ask(Watch watch, BitSet deferred) {
         // Give the tree time, more so when latency is high: retries would add load to a busy network.
         long timeoutNanos = Math.max(
-                4 * roundTripNanos, intervalNanos << Math.clamp(watch.retries - RETRIES_WITHOUT_BACKOFF, 0, 4));
+                4 * roundTripNanos,
+                deferred.isEmpty()
+                        ? intervalNanos << Math.clamp(watch.retries - RETRIES_WITHOUT_BACKOFF, 0, 4)
+                        : intervalNanos / 4);
         LiveView view = context.view;
         watch.acks.set(view.selfIndex());
         BitSet missing = (BitSet) watch.acks.clone();
         missing.flip(0, view.size());
+        missing.andNot(deferred);
         var request = new StateMessage.Watch(
                 watch.id, view.hash(), watch.target, watch.agreement, new byte[0], false, watch.retries > 0);
         split(request, missing, (child, part) -> outbox.sendBulk(child, part, false));
         timers.set(
                 watch.id,
                 context.nowNanos
-                        + (missing.isEmpty() ? 1 : Math.min(timeoutNanos, MAX_RETRY_INTERVALS * intervalNanos)));
+                        + (view.isFull(watch.acks) ? 1 : Math.min(timeoutNanos, MAX_RETRY_INTERVALS * intervalNanos)));
     }
 
     private void onAcks(Watch watch, BitSet acks) {
@@ -221,7 +230,7 @@ final class Watches {
             if (watch == null) continue;
             watch.retries++;
             if (context.view.isFull(watch.acks)) onAcks(watch, watch.acks);
-            else ask(watch);
+            else ask(watch, new BitSet());
         }
     }
 

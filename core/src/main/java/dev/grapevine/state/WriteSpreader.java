@@ -125,8 +125,8 @@ final class WriteSpreader {
         return sample;
     }
 
-    /** Returns how many members will acknowledge a write of this local origin with their next pull. */
-    int pullingFollowers(Origin origin) {
-        return isStreaming(origin.hash()) ? followers.pulling(origin) : 0;
+    /** Returns the members that will acknowledge a write of this local origin with their next pull. */
+    List<Address> pullingFollowers(Origin origin) {
+        return isStreaming(origin.hash()) ? followers.pulling(origin) : List.of();
     }
 }

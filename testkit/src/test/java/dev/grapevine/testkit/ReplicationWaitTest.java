@@ -9,6 +9,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /** Every wait ends, with a result or with the names of the members that it lacked. */
 class ReplicationWaitTest {
@@ -119,5 +120,40 @@ class ReplicationWaitTest {
                 "all have it",
                 Duration.ofSeconds(20),
                 () -> cluster.node(0).state().status().convergence().upToDate() == 3);
+    }
+
+    private static long stateBytes(SimulatedCluster cluster, Runnable operation) {
+        LongSupplier sent = () -> cluster.nodes().stream()
+                .mapToLong(node -> node.metrics().getOrDefault("sent_bytes_state", 0L))
+                .sum();
+        for (int i = 0; i < 100; i++) operation.run();
+        long before = sent.getAsLong();
+        for (int i = 0; i < 100; i++) {
+            operation.run();
+            cluster.runFor(Duration.ofMillis(2));
+        }
+        return sent.getAsLong() - before;
+    }
+
+    /** The writer and its four followers need two more for a quorum of twelve, and seven more for all. */
+    @GrapevineTest(nodes = 12, seeds = 2)
+    void aStreamOfQuorumWaitsAsksOnlyTheMembersThatItNeeds(SimulatedCluster cluster) {
+        long withoutAsking =
+                stateBytes(cluster, () -> write(cluster).replicatedTo(2).join());
+        long forAll = stateBytes(cluster, () -> write(cluster).replicatedToAll().join()) - withoutAsking;
+        long forQuorum =
+                stateBytes(cluster, () -> write(cluster).replicatedToQuorum().join()) - withoutAsking;
+        assertThat(forQuorum).isLessThan(forAll / 2);
+    }
+
+    @GrapevineTest(nodes = 12, seeds = 2)
+    void aStreamOfQuorumWaitsDoesNotDependOnAnyOneMember(SimulatedCluster cluster) {
+        for (int paused = 1; paused < cluster.size(); paused++) {
+            for (int i = 0; i < 60; i++) write(cluster).replicatedToQuorum().join();
+            cluster.pause(paused);
+            for (int i = 0; i < 10; i++)
+                write(cluster).replicatedToQuorum(Duration.ofSeconds(3)).join();
+            cluster.resume(paused);
+        }
     }
 }
