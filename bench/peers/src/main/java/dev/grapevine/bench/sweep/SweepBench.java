@@ -24,8 +24,8 @@ public final class SweepBench extends BenchCommand {
     private static final int JIT_WARM_UP_MILLIS = 3000;
     private static final int JVM_START_SECONDS = 30;
 
-    /** The page faults of a growing heap would look like cliffs. */
-    private static final List<String> HEAP = List.of("-Xms4g", "-Xmx4g", "-XX:+AlwaysPreTouch");
+    /** The page faults of a growing heap would look like cliffs, and so would a JIT compiler that lags behind. */
+    private static final List<String> JVM_OPTIONS = List.of("-Xms4g", "-Xmx4g", "-XX:+AlwaysPreTouch", "-Xbatch");
 
     /** What is stored in JSON. */
     record Results(Setup setup, double maxDrop, List<String> problems, List<Curve> curves) {}
@@ -118,8 +118,9 @@ public final class SweepBench extends BenchCommand {
     }
 
     private double run(Trial trial) throws IOException {
-        long seconds = (long) timeoutSeconds + (worker == null ? JVM_START_SECONDS : 0);
-        if (worker == null) worker = startJvm("worker", HEAP, Worker.class, System.getProperty("java.io.tmpdir"));
+        long seconds = (long) timeoutSeconds + Worker.MAX_JIT_SECONDS + (worker == null ? JVM_START_SECONDS : 0);
+        if (worker == null)
+            worker = startJvm("worker", JVM_OPTIONS, Worker.class, System.getProperty("java.io.tmpdir"));
         worker.send(Worker.JSON.writeValueAsString(trial));
         return worker.answer(
                 Duration.ofSeconds(seconds).plusMillis(trial.warmUpMillis()).plusMillis(trial.measureMillis()));

@@ -4,6 +4,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.bench.harness.ChildJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.CompilationMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +27,9 @@ import tools.jackson.databind.json.JsonMapper;
 final class Worker {
     static final JsonMapper JSON = new JsonMapper();
 
+    /** For how long a trial discards the samples in which the JIT compiler was busy. */
+    static final int MAX_JIT_SECONDS = 15;
+
     private Worker() {}
 
     /** Argument: where to put data directories. Answers each {@link Trial} with operations per second. */
@@ -37,7 +42,16 @@ final class Worker {
         List<Grapevine> nodes = start(trial, data);
         Load load = Load.prepare(trial, nodes);
         perSecond(load, trial.get(Parameter.CALLERS), trial.warmUpMillis());
-        double perSecond = perSecond(load, trial.get(Parameter.CALLERS), trial.measureMillis());
+        // A new value may take new branches. Compiling those would look like a cliff on a machine with few cores.
+        CompilationMXBean jit = ManagementFactory.getCompilationMXBean();
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(MAX_JIT_SECONDS);
+        double perSecond;
+        long jitMillis;
+        do {
+            long before = jit.getTotalCompilationTime();
+            perSecond = perSecond(load, trial.get(Parameter.CALLERS), trial.measureMillis());
+            jitMillis = jit.getTotalCompilationTime() - before;
+        } while (jitMillis > trial.measureMillis() / 5 && System.nanoTime() - deadlineNanos < 0);
         stop(nodes, data);
         return perSecond;
     }
