@@ -19,6 +19,8 @@ final class DecodingFailures {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
 
+    final RecentFaults recent = new RecentFaults();
+
     private final String node;
     private final Driver driver;
     private final ListenerRegistry listeners;
@@ -42,14 +44,13 @@ final class DecodingFailures {
     void report(DecodingException failure) {
         long total = count.incrementAndGet();
         listeners.publish(new Failed(failure));
+        String message = String.valueOf(failure.getMessage()).replaceAll("\\R", " ");
+        recent.add(new NodeHealth.Reason(
+                NodeHealth.Kind.DECODING_FAILED, List.of(), message + ": compare the versions of writer and reader"));
         long now = driver.nowNanos();
         long due = nextLogNanos.get();
         if (now >= due && nextLogNanos.compareAndSet(due, now + LOG_INTERVAL_NANOS))
-            LOG.warn(
-                    "{}: {}; decoding failures so far: {}",
-                    node,
-                    String.valueOf(failure.getMessage()).replaceAll("\\R", " "),
-                    total);
+            LOG.warn("{}: {}; decoding failures so far: {}", node, message, total);
     }
 
     long count() {

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -20,12 +21,13 @@ import org.jspecify.annotations.Nullable;
 final class EventRouter implements MachineObserver {
     private final NodeMachine machine;
     private final ListenerRegistry listeners;
-    private final HealthMonitor health;
+    private final MachineHealth health;
     private final @Nullable Consumer<? super Event> store;
     private final @Nullable EventLogger logger;
     private final List<Event> early = new ArrayList<>(); // buffered until the internal handler is set; guarded by this
     private @Nullable Consumer<? super Event> internalHandler; // guarded by this
     private volatile Runnable onJoinOrFailure = () -> {};
+    private volatile @Nullable FailingOperations operations;
     private volatile long version;
     private volatile int live;
     private volatile long generation;
@@ -35,7 +37,7 @@ final class EventRouter implements MachineObserver {
     EventRouter(
             NodeMachine machine,
             ListenerRegistry listeners,
-            HealthMonitor health,
+            MachineHealth health,
             @Nullable Consumer<? super Event> store,
             @Nullable EventLogger logger) {
         this.machine = machine;
@@ -61,6 +63,16 @@ final class EventRouter implements MachineObserver {
     /** Sets a handler that is called on the event loop and must not block. */
     void onJoinOrFailure(Runnable handler) {
         onJoinOrFailure = handler;
+    }
+
+    void reportOutcomesTo(FailingOperations operations) {
+        this.operations = operations;
+    }
+
+    @Override
+    public void onOutcome(Command command, Object outcome, long startNanos) {
+        FailingOperations watched = operations;
+        if (watched != null) watched.onOutcome(command, outcome, startNanos);
     }
 
     private synchronized void routeInternally(Event event) {
@@ -114,7 +126,7 @@ final class EventRouter implements MachineObserver {
         hasMembershipChanged = true;
     }
 
-    HealthMonitor health() {
+    MachineHealth health() {
         return health;
     }
 

@@ -95,6 +95,7 @@ public final class Grapevine implements AutoCloseable {
     private final DecodingFailures decodingFailures;
     private final RingRegistry rings;
     private final SeedDiscovery discovery;
+    final HealthMonitor health;
     private final Object lock = new Object();
     private final GracefulLeave gracefulLeave;
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -139,11 +140,12 @@ public final class Grapevine implements AutoCloseable {
                 config.arbiter == null
                         ? null
                         : new ArbiterCalls(config.arbiter, config.cluster, driver, discovery.blocking()));
-        router.health().watchRings(rings::healthReasons);
+        FailingOperations operations = new FailingOperations(driver::machineNanos);
+        router.reportOutcomesTo(operations);
         RpcDispatcher handlers =
                 new RpcDispatcher(driver, rings, machine.settings().protocols().bufferBytes());
         this.topics = new PublishBuffer(
-                name, driver, router, machine.settings().protocols().bufferBytes());
+                name, driver, router, operations, machine.settings().protocols().bufferBytes());
         this.gracefulLeave = new GracefulLeave(
                 name,
                 driver,
@@ -151,7 +153,12 @@ public final class Grapevine implements AutoCloseable {
                 () -> rings.handOff().thenRun(topics::beforeDrain).thenRun(replica.writes()::stopAccepting),
                 config.drainTimeout);
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);
-        this.rpc = new Rpc(handlers, new OwnerRequests(driver, handlers, rings, this::snapshot), decodingFailures);
+        this.rpc = new Rpc(
+                handlers, new OwnerRequests(driver, handlers, rings, this::snapshot, operations), decodingFailures);
+        this.health =
+                new HealthMonitor(this, driver, router.health(), new Readiness(this, rpc, discovery), discovery.log());
+        List.of(operations, rings, listeners, discovery, decodingFailures.recent)
+                .forEach(health::add);
         router.setInternalHandler(event -> {
             if (event instanceof RequestReceived received)
                 handlers.onRequestReceived(
@@ -294,7 +301,12 @@ public final class Grapevine implements AutoCloseable {
      * request: it does not block, and does not wait for the event loop.
      */
     public NodeHealth health() {
-        return router.health().health(driver.machineNanos(), isClosed());
+        return health.health();
+    }
+
+    /** Adds the check of a feature that is built on this node to its {@link #health}. */
+    public Subscription addHealthCheck(NodeHealth.Check check) {
+        return health.add(Objects.requireNonNull(check, "check must not be null"));
     }
 
     /**
@@ -637,7 +649,7 @@ public final class Grapevine implements AutoCloseable {
      * @param delay before the first run, and from the end of each run to the next; positive
      */
     public Subscription every(Duration delay, Runnable task) {
-        return PeriodicTask.start(driver, delay, task);
+        return PeriodicTask.start(driver, driver.listenerExecutor(), delay, task);
     }
 
     /**

@@ -1,144 +1,131 @@
 package dev.grapevine;
 
+import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
-import dev.grapevine.core.Event;
-import dev.grapevine.core.PeerIdentity;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.membership.Status;
-import dev.grapevine.runtime.RuntimeEvent;
-import dev.grapevine.stack.NodeMachine;
-import dev.grapevine.stack.StalenessTracker;
-import dev.grapevine.state.StateEvent;
-import dev.grapevine.swim.Membership;
-import dev.grapevine.transport.PathChanged;
-import dev.grapevine.transport.PathStatus;
-import dev.grapevine.transport.engine.PeerRefused;
+import dev.grapevine.runtime.Driver;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
 
-/**
- * Copies what a node's health depends on out of its machine, so that other threads can read it without waiting for the
- * event loop. Staleness is computed from the reader's clock, so it grows while the loop is stuck too.
- */
+/** Merges the {@linkplain NodeHealth.Check checks} of all features into a node's health, and logs the changes. Thread-safe. */
 final class HealthMonitor {
-    private static final long SET_ASIDE_REPORT_NANOS = 600_000_000_000L;
+    /** How long something must have failed or stood still to be a reason: longer than a failover takes. */
+    static final int STALL_SECONDS = 20;
 
-    private final NodeMachine machine;
-    private final StalenessTracker staleness;
-    private final long laggingAfterNanos;
-    private final Supplier<@Nullable String> unresolvedName;
-    private final @Nullable TlsWatcher tls;
-    private boolean isSilent; // these two are used only on the event loop
-    private boolean havePathsChanged;
-    private volatile Supplier<String> providerProblems = () -> "";
-    private volatile String refusal = ""; // the last on a connection that this node opened, since it last gained a peer
-    private volatile Supplier<List<Reason>> ringReasons = List::of;
-    private volatile long currentAsOfNanos;
-    private volatile StateEvent.@Nullable SetAside setAside;
-    private volatile @Nullable Member conflicting;
-    private volatile @Nullable Reason disconnected;
-    private volatile List<PathStatus> degradedPaths = List.of();
+    /** How long a failure stays a reason: longer than the usual timeout, after which the next one may come. */
+    static final int RECENT_SECONDS = 40;
 
-    /** @param unresolvedName supplies the advertised name while it has no address; thread-safe */
-    HealthMonitor(NodeMachine machine, Supplier<@Nullable String> unresolvedName, @Nullable TlsWatcher tls) {
-        this.tls = tls;
+    private static final int MAX_MESSAGES = 5;
+
+    /** The others are logged where they arise. */
+    private static final Set<Kind> LOGGED = EnumSet.of(
+            Kind.EVENT_LOOP_STALLED,
+            Kind.QUORUM_LOST,
+            Kind.REPLICATION_FAILING,
+            Kind.DISK_FAILING,
+            Kind.HANDOFF_STALLED,
+            Kind.COLLECTION_FULL,
+            Kind.TOPIC_STALLED,
+            Kind.RPC_FAILING,
+            Kind.SERVICE_NOT_REGISTERED,
+            Kind.CACHE_UNRELIABLE,
+            Kind.LISTENER_STALLED,
+            Kind.OPERATION_FAILING);
+
+    private final Grapevine node;
+    private final Driver driver;
+    private final MachineHealth machine;
+    private final Readiness readiness;
+    private final Logger log;
+    private final List<NodeHealth.Check> checks = new CopyOnWriteArrayList<>();
+    private final Map<Kind, Instant> since = new ConcurrentHashMap<>();
+    private final Map<Kind, Long> loggedNanos = new EnumMap<>(Kind.class); // when last seen; used by one tick at a time
+
+    HealthMonitor(Grapevine node, Driver driver, MachineHealth machine, Readiness readiness, Logger log) {
+        this.node = node;
+        this.driver = driver;
         this.machine = machine;
-        this.staleness = machine.staleness();
-        this.laggingAfterNanos = staleness.laggingAfterNanos();
-        this.unresolvedName = unresolvedName;
+        this.readiness = readiness;
+        this.log = log;
+        add(() -> machine.reasons(driver.machineNanos()));
+        add(machine.losses);
+        add(new EventLoopWatchdog(driver));
     }
 
-    /** Sets the source of what is wrong with the seed providers; it must be thread-safe, and empty if nothing is. */
-    void explainNotJoined(Supplier<String> providerProblems) {
-        this.providerProblems = providerProblems;
+    Subscription add(NodeHealth.Check check) {
+        checks.add(check);
+        return () -> checks.remove(check);
     }
 
-    /** Sets the source of what is wrong with the rings; it must be thread-safe. */
-    void watchRings(Supplier<List<Reason>> ringReasons) {
-        this.ringReasons = ringReasons;
+    /** Starts the ticks. They do not use the listeners' executor, which may be what is stuck. */
+    void start() {
+        readiness.start();
+        PeriodicTask.start(driver, driver.executor(), Duration.ofSeconds(1), this::tick);
     }
 
-    void onEvent(Event event) {
-        switch (event) {
-            case MembershipEvent.Isolated isolated -> isSilent = true;
-            case MembershipEvent.Rejoined rejoined -> isSilent = false;
-            case MembershipEvent.MemberChanged change -> {
-                havePathsChanged |= !degradedPaths.isEmpty();
-                if (change.member().status() == Status.ALIVE) refusal = "";
-            }
-            case PeerRefused refused when refused.isDialed() -> refusal = refused.message();
-            case RuntimeEvent.TlsFailed failed when failed.isDialed() -> refusal = failed.message();
-            case StateEvent.SetAside dropped -> setAside = dropped;
-            case PathChanged change -> havePathsChanged = true;
-            default -> {}
+    private void tick() {
+        checks.forEach(NodeHealth.Check::onSecond);
+        NodeHealth health = health();
+        log(health);
+        readiness.onSecond(health, driver.executor());
+    }
+
+    NodeHealth health() {
+        Map<Kind, List<Reason>> found = new TreeMap<>();
+        if (node.isClosed()) found.put(Kind.CLOSED, List.of(HealthReasons.CLOSED));
+        else
+            for (NodeHealth.Check check : checks)
+                for (Reason reason : reasonsOf(check))
+                    found.computeIfAbsent(reason.kind(), kind -> new ArrayList<>())
+                            .add(reason);
+        since.keySet().retainAll(found.keySet());
+        return new NodeHealth(
+                found.values().stream().map(this::merge).toList(),
+                Duration.ofNanos(machine.stalenessNanos(driver.machineNanos())),
+                machine.hasSynced() && readiness.isReady(found.keySet()));
+    }
+
+    private static List<Reason> reasonsOf(NodeHealth.Check check) {
+        try {
+            return check.reasons();
+        } catch (RuntimeException e) {
+            return List.of(new Reason(Kind.OPERATION_FAILING, List.of(), "a health check has thrown " + e));
         }
     }
 
-    /** Called on the event loop after every input. */
-    @SuppressWarnings("ReferenceEquality") // only saves volatile writes
-    void afterInput() {
-        Membership membership = machine.membership();
-        Member holder = membership.conflictingMember();
-        Reason reason = holder == null ? disconnected(membership) : null;
-        long asOfNanos = staleness.currentAsOfNanos();
-        if (holder != conflicting) conflicting = holder;
-        if (reason != disconnected) disconnected = reason;
-        if (asOfNanos != currentAsOfNanos) currentAsOfNanos = asOfNanos;
-        if (havePathsChanged) degradedPaths = List.copyOf(machine.degradedPaths());
-        havePathsChanged = false;
+    private Reason merge(List<Reason> reasons) {
+        Reason first = reasons.getFirst();
+        List<String> messages = reasons.stream().map(Reason::message).distinct().toList();
+        return new Reason(
+                first.kind(),
+                reasons.stream().flatMap(reason -> reason.affected().stream()).toList(),
+                since.computeIfAbsent(first.kind(), kind -> Instant.ofEpochMilli(driver.epochMillis())),
+                messages.stream().limit(MAX_MESSAGES).collect(Collectors.joining("; "))
+                        + (messages.size() > MAX_MESSAGES ? "; and " + (messages.size() - MAX_MESSAGES) + " more" : ""),
+                first.command().replace(" ADDRESS", " " + machine.address()));
     }
 
-    private @Nullable Reason disconnected(Membership membership) {
-        String blocker = membership.coldStartBlocker();
-        if (!blocker.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(blocker);
-        if (membership.isQuarantined()) return HealthReasons.QUARANTINED;
-        if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
-        if (membership.isJoining()) return HealthReasons.NOT_JOINED;
-        return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;
-    }
-
-    /** Returns whether another member has this node's name. Thread-safe. */
-    boolean hasNameConflict() {
-        return conflicting != null;
-    }
-
-    /** Returns what this node's certificate says; null without TLS. Thread-safe. */
-    @Nullable
-    PeerIdentity identity() {
-        return tls == null ? null : tls.identity();
-    }
-
-    /** Returns the same list until a path changes. */
-    List<PathStatus> degradedPaths() {
-        return degradedPaths;
-    }
-
-    /** Returns the health at the machine's time {@code nowNanos}. Thread-safe. */
-    NodeHealth health(long nowNanos, boolean isClosed) {
-        long stalenessNanos = Math.max(0, nowNanos - currentAsOfNanos);
-        List<Reason> reasons = new ArrayList<>();
-        if (isClosed) return new NodeHealth(List.of(HealthReasons.CLOSED), Duration.ofNanos(stalenessNanos));
-        Member holder = conflicting;
-        if (holder != null) reasons.add(HealthReasons.nameConflict(holder));
-        Reason reason = disconnected;
-        if (HealthReasons.NOT_JOINED.equals(reason)) reason = HealthReasons.notJoined(providerProblems.get());
-        String refused = refusal;
-        if (reason != null) reasons.add(refused.isEmpty() ? reason : new Reason(reason.kind(), List.of(), refused));
-        if (tls != null) reasons.addAll(tls.reasons());
-        if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
-        reasons.addAll(ringReasons.get());
-        StateEvent.SetAside dropped = setAside;
-        if (dropped != null && nowNanos - dropped.atNanos() < SET_ASIDE_REPORT_NANOS)
-            reasons.add(HealthReasons.setAside(dropped));
-        reasons.addAll(HealthReasons.of(machine.state().quotas()));
-        String name = unresolvedName.get();
-        if (name != null) reasons.add(HealthReasons.unresolved(name));
-        List<PathStatus> paths = degradedPaths;
-        if (!paths.isEmpty()) reasons.addAll(HealthReasons.of(paths));
-        return new NodeHealth(reasons, Duration.ofNanos(stalenessNanos));
+    /** A reason that comes and goes is logged once. */
+    private void log(NodeHealth health) {
+        long now = driver.nowNanos();
+        for (Reason reason : health.reasons())
+            if (LOGGED.contains(reason.kind()) && loggedNanos.put(reason.kind(), now) == null)
+                log.warn("{}: {}: {}; run: {}", node.name(), reason.kind(), reason.message(), reason.command());
+        loggedNanos.entrySet().removeIf(logged -> {
+            boolean hasEnded = now - logged.getValue() >= TimeUnit.SECONDS.toNanos(STALL_SECONDS);
+            if (hasEnded) log.info("{}: {} has ended", node.name(), logged.getKey());
+            return hasEnded;
+        });
     }
 }

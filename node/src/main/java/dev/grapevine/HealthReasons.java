@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
+import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.state.Quotas;
 import dev.grapevine.state.StateEvent;
@@ -14,11 +15,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /** Words the reasons of a {@link NodeHealth}, each with its remedy. */
 final class HealthReasons {
     static final Reason CLOSED = of(Kind.CLOSED, "the node is closed");
+    static final Reason LEFT = of(Kind.CLOSED, "the node has left the cluster");
     static final Reason NOT_JOINED = of(
             Kind.NOT_JOINED,
             "no seed has responded: check that one is running and reachable, with the same cluster name and key");
@@ -70,6 +71,36 @@ final class HealthReasons {
                         + WriteAheadLog.SET_ASIDE);
     }
 
+    static Reason noQuorum(int live, List<String> failed) {
+        return new Reason(
+                Kind.QUORUM_LOST,
+                failed,
+                "only " + live + " of " + (live + failed.size())
+                        + " members are live, so no write reaches a quorum: repair the network, restart "
+                        + names(failed) + ", or remove them with grapevine force-leave if they are gone for good");
+    }
+
+    static Reason lost(List<String> topics, String what) {
+        return new Reason(
+                Kind.MESSAGES_LOST,
+                topics,
+                "this node has lost " + what
+                        + ", because it was away or behind for longer than they are retained: reload what depends on them");
+    }
+
+    static Reason cutOff(Address member) {
+        return of(
+                        Kind.MESSAGES_LOST,
+                        "the member at " + member
+                                + " is too slow for its topics, and may lose messages: look for a blocked subscriber there")
+                .withCommand("grapevine topics --addr " + member);
+    }
+
+    static Reason internalError(Throwable cause) {
+        return of(
+                Kind.OPERATION_FAILING, "internal error: " + cause + ": report it, with the stack trace from the log");
+    }
+
     static List<Reason> of(Quotas quotas) {
         List<Reason> reasons = new ArrayList<>();
         if (quotas.hasOverflowed())
@@ -77,21 +108,19 @@ final class HealthReasons {
                     of(
                             Kind.STATE_OVERFLOW,
                             "replicated state does not fit this node's heap, so the node lacks part of it: raise the heap, or delete data"));
-        List<String> full = quotas.describeFull();
-        if (!full.isEmpty())
-            reasons.add(of(
-                    Kind.COLLECTION_FULL,
-                    full.stream().limit(MAX_NAMES).collect(Collectors.joining("; "))
-                            + (full.size() > MAX_NAMES ? "; and " + (full.size() - MAX_NAMES) + " more" : "")
-                            + ": delete data or let it expire, or raise the quota or the heap"));
+        quotas.forEachFull((name, description) -> reasons.add(new Reason(
+                Kind.COLLECTION_FULL,
+                List.of(name),
+                description + ": delete data or let it expire, or raise the quota or the heap")));
         return reasons;
     }
 
     static Reason unresolved(String name) {
         return of(
-                Kind.ADDRESS_UNRESOLVED,
-                "the advertised name " + name
-                        + " has no address, so a local one is advertised for now: check the name and its DNS record");
+                        Kind.ADDRESS_UNRESOLVED,
+                        "the advertised name " + name
+                                + " has no address, so a local one is advertised for now: check the name and its DNS record")
+                .withCommand("getent hosts " + name);
     }
 
     /** Returns one reason for each kind of fault that these paths have. */
@@ -151,8 +180,13 @@ final class HealthReasons {
     }
 
     private static String names(List<PathStatus> paths, Function<PathStatus, String> name) {
-        return String.join(", ", paths.stream().limit(MAX_NAMES).map(name).toList())
-                + (paths.size() > MAX_NAMES ? " and " + (paths.size() - MAX_NAMES) + " more" : "");
+        return names(paths.stream().map(name).toList());
+    }
+
+    /** Lists the first few, and counts the others. */
+    static String names(List<String> names) {
+        return String.join(", ", names.stream().limit(MAX_NAMES).toList())
+                + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
     }
 
     private static Reason of(Kind kind, String message) {

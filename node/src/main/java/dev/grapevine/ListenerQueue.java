@@ -35,6 +35,7 @@ final class ListenerQueue implements ListenerRegistry.Queue {
     private long queuedBytes;
     private long lost; // dropped after the last event in the queue
     private boolean running;
+    private int idleSeconds;
 
     ListenerQueue(Consumer<? super Event> listener, @Nullable Coalescing<?> coalescing, long maxBytes) {
         this.listener = listener;
@@ -123,11 +124,18 @@ final class ListenerQueue implements ListenerRegistry.Queue {
 
     private synchronized @Nullable Event poll() {
         if (executor == null) return null;
+        idleSeconds = 0;
         if (queue.isEmpty()) queueLoss();
         Queued next = queue.poll();
         if (next == null)
             return coalesced.isEmpty() ? null : coalesced.pollFirstEntry().getValue();
         queuedBytes -= next.bytes();
         return next.event();
+    }
+
+    @Override
+    public synchronized int countIdleSecond() {
+        if (running && !(queue.isEmpty() && coalesced.isEmpty())) idleSeconds++;
+        return idleSeconds;
     }
 }

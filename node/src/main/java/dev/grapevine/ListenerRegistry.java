@@ -1,5 +1,7 @@
 package dev.grapevine;
 
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Event;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.RuntimeEvent.EventsLost;
@@ -19,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The subscriptions of a node. Each has its own {@link Queue}, so none delays another. Thread-safe. */
-final class ListenerRegistry {
+final class ListenerRegistry implements NodeHealth.Check {
     /** An event that this library makes for its typed listeners. {@link Grapevine#onEvent} does not see it. */
     interface InternalEvent extends Event {}
 
@@ -33,6 +35,9 @@ final class ListenerRegistry {
 
         /** Queues an event. Returns false if it was dropped. */
         boolean offer(Event event);
+
+        /** Counts a second, and returns for how many the listener has kept events waiting without taking one. */
+        int countIdleSecond();
     }
 
     /** @param onDrop called when the queue has no room for an event, possibly on the event loop */
@@ -47,6 +52,8 @@ final class ListenerRegistry {
     private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
     private final SubscribedTopics subscribedTopics = new SubscribedTopics();
     private final AtomicLong lastSubscriberId = new AtomicLong();
+    private final RecentFaults drops = new RecentFaults();
+    private volatile List<Reason> stalls = List.of();
     // The rest is guarded by this.
     private final List<Event> startupEvents = new ArrayList<>(); // replayed to listeners that are added before open()
     private @Nullable Driver driver; // null until open()
@@ -191,6 +198,7 @@ final class ListenerRegistry {
             return;
         }
         dropped += count;
+        drops.add(reason(subscriber, Kind.MESSAGES_LOST, "is too slow, and has lost events"));
         long total = dropped;
         if (driver != null && driver.nowNanos() >= nextLogNanos) {
             nextLogNanos = driver.nowNanos() + LOG_INTERVAL_NANOS;
@@ -202,6 +210,34 @@ final class ListenerRegistry {
                             total));
         }
         subscriber.onDrop().accept(event);
+    }
+
+    @Override
+    public void onSecond() {
+        drops.onSecond();
+        List<Subscriber> all = new ArrayList<>(subscribers);
+        synchronized (this) {
+            byTopic.values().forEach(all::addAll);
+        }
+        List<Reason> found = new ArrayList<>();
+        for (Subscriber subscriber : all)
+            if (subscriber.queue().countIdleSecond() >= HealthMonitor.STALL_SECONDS)
+                found.add(
+                        reason(subscriber, Kind.TOPIC_STALLED, "does not return, or its executor has no free thread"));
+        found.addAll(drops.reasons());
+        stalls = found;
+    }
+
+    private static Reason reason(Subscriber subscriber, Kind kindForTopics, String problem) {
+        String message = "a listener for " + subscriber.description() + " " + problem + ": take a thread dump";
+        return subscriber.queue() instanceof SubscriberQueue queue
+                ? new Reason(kindForTopics, List.of(queue.topic), message)
+                : new Reason(Kind.LISTENER_STALLED, List.of(subscriber.description()), message);
+    }
+
+    @Override
+    public List<Reason> reasons() {
+        return stalls;
     }
 
     /** Adds the numbers of queued and dropped events to the driver's counters. */

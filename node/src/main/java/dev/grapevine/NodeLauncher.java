@@ -145,8 +145,8 @@ final class NodeLauncher {
             EventLogger logger = binding.isSimulated() ? null : new EventLogger(config.name);
             ListenerRegistry listeners =
                     new ListenerRegistry(config.name, settings.protocols().bufferBytes());
-            HealthMonitor health =
-                    new HealthMonitor(machine, () -> lookup == null ? null : lookup.unresolvedName(), tls);
+            MachineHealth health =
+                    new MachineHealth(machine, () -> lookup == null ? null : lookup.unresolvedName(), tls);
             EventRouter router =
                     new EventRouter(machine, listeners, health, store == null ? null : store::onEvent, logger);
             if (config.recording != null)
@@ -170,6 +170,9 @@ final class NodeLauncher {
             else if (config.advertised == null && binding.addresses().size() > 1)
                 driver.post(new MemberCommand.SetListenAddresses(binding.addresses()));
             node.setPendingSeeds(config.seeds, config.coldStartTimeout);
+            if (tls != null) node.health.add(tls);
+            if (store != null) node.health.add(store);
+            node.health.start();
             setup.accept(node);
             listeners.open(driver);
             node.joinSeeds();

@@ -1,5 +1,7 @@
 package dev.grapevine;
 
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
@@ -39,13 +41,14 @@ import org.jspecify.annotations.Nullable;
  * Persists a node's generation, peer addresses, fencing token and replicated state in the write-ahead log. It keeps no in-memory copy
  * of the replicated state.
  */
-final class NodeStore implements AutoCloseable {
+final class NodeStore implements AutoCloseable, NodeHealth.Check {
     // Keys of replicated state use other prefixes.
     private static final Key GENERATION = new Key(new byte[] {'g'});
     private static final Key ADDRESSES = new Key(new byte[] {'a'});
     private static final Key FENCING_TOKEN = new Key(new byte[] {'t'});
     private static final int RESTORE_BATCH_BYTES = 1 << 20;
 
+    private final Path directory;
     private final WriteAheadLog log;
     private final Map<Key, byte[]> recovered = new LinkedHashMap<>(); // read at startup; emptied by restore
     private final Map<Key, byte[]> metadata = new LinkedHashMap<>(); // everything but replicated state
@@ -58,6 +61,7 @@ final class NodeStore implements AutoCloseable {
      * @throws UncheckedIOException if it is unusable or locked by another node
      */
     NodeStore(Path directory, Duration fsyncInterval) {
+        this.directory = directory;
         log = WriteAheadLog.open(directory, fsyncInterval, recovered);
         for (Key key : List.of(GENERATION, ADDRESSES, FENCING_TOKEN)) {
             byte[] value = recovered.remove(key);
@@ -141,6 +145,18 @@ final class NodeStore implements AutoCloseable {
         } else if (event instanceof StateEvent.Persist(List<StorageRecord> items)) log.append(items);
         else if (event instanceof StateEvent.SetAside) log.setAside();
         offerSnapshot();
+    }
+
+    @Override
+    public List<Reason> reasons() {
+        return log.problem(Duration.ofSeconds(HealthMonitor.STALL_SECONDS)).stream()
+                .map(problem -> new Reason(
+                                Kind.DISK_FAILING,
+                                List.of(directory.toString()),
+                                "cannot write to " + directory + " (" + problem
+                                        + "), so a crash would lose this node's copy of recent writes: free space or repair the volume")
+                        .withCommand("df -h " + directory))
+                .toList();
     }
 
     private void offerSnapshot() {

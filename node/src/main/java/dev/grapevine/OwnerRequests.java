@@ -30,10 +30,17 @@ final class OwnerRequests {
     private final Driver driver;
     private final RpcDispatcher rpc;
     private final RingRegistry rings;
+    private final FailingOperations operations;
     private final Supplier<Grapevine.Snapshot> members;
     private final Map<String, ListedOwners> listed = new ConcurrentHashMap<>();
 
-    OwnerRequests(Driver driver, RpcDispatcher rpc, RingRegistry rings, Supplier<Grapevine.Snapshot> members) {
+    OwnerRequests(
+            Driver driver,
+            RpcDispatcher rpc,
+            RingRegistry rings,
+            Supplier<Grapevine.Snapshot> members,
+            FailingOperations operations) {
+        this.operations = operations;
         this.driver = driver;
         this.rpc = rpc;
         this.rings = rings;
@@ -87,7 +94,10 @@ final class OwnerRequests {
             String owner = (open == null ? Optional.<String>empty() : open.owner(key))
                     .or(this::listedCandidate)
                     .orElse(null);
-            if (owner == null) return retryOrFail(noOwner(), true);
+            if (owner == null) {
+                if (open == null) operations.onNoOwner(ring);
+                return retryOrFail(noOwner(), true);
+            }
             Duration remaining = Duration.ofNanos(Math.max(1, deadlineNanos - driver.nowNanos()));
             return rpc.request(owner, ring, key, payload, remaining, bytes -> bytes)
                     .exceptionallyCompose(error -> onError(owner, error));

@@ -80,13 +80,13 @@ final class PendingBatch {
     }
 
     /** Completes the futures of the messages that have waited, off the event loop. */
-    void completeWaiters(TopicId topic, Object outcome, Driver driver) {
+    void completeWaiters(TopicId topic, Object outcome, Driver driver, FailingOperations operations) {
         long next = firstSequence;
         for (CompletableFuture<Topic.Publication> waiter : waiters) {
             long sequence = next++;
             Runnable completion = () -> {
                 if (outcome instanceof Throwable error) waiter.completeExceptionally(error);
-                else waiter.complete(new Topic.Publication(topic, sequence, published, driver));
+                else waiter.complete(new Topic.Publication(topic, sequence, published, driver, operations));
             };
             // A dependent stage may block, even on a later message of the same batch.
             if (waiters.size() > 1 && waiter.getNumberOfDependents() > 0)

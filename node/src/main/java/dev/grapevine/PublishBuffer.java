@@ -44,6 +44,7 @@ final class PublishBuffer {
     private final String node;
     private final Driver driver;
     private final EventRouter router;
+    private final FailingOperations operations;
     private final long bufferBytes;
 
     // The rest is guarded by this.
@@ -57,7 +58,8 @@ final class PublishBuffer {
     private boolean isLeaving;
 
     /** @param bufferBytes the limit of one topic's waiting messages */
-    PublishBuffer(String node, Driver driver, EventRouter router, long bufferBytes) {
+    PublishBuffer(String node, Driver driver, EventRouter router, FailingOperations operations, long bufferBytes) {
+        this.operations = operations;
         this.node = node;
         this.driver = driver;
         this.router = router;
@@ -113,7 +115,8 @@ final class PublishBuffer {
             closeAndSubmit(batch);
             credit.open = batch = new PendingBatch(topic, true, takeSpare(), driver);
         }
-        Topic.Publication publication = new Topic.Publication(topic.id, topic.nextSequence, batch.published, driver);
+        Topic.Publication publication =
+                new Topic.Publication(topic.id, topic.nextSequence, batch.published, driver, operations);
         batch.add(topic, message);
         batch.reservedBytes += bytes;
         credit.usedBytes += bytes;
@@ -214,7 +217,7 @@ final class PublishBuffer {
         else driver.executor().execute(() -> batch.published.completeExceptionally((Throwable) outcome));
         TopicOutbox topic = batch.waitingTopic;
         if (topic == null) return;
-        Runnable completion = () -> batch.completeWaiters(topic.id, outcome, driver);
+        Runnable completion = () -> batch.completeWaiters(topic.id, outcome, driver, operations);
         if (batch.waiters.size() == 1) driver.completeLater(batch.waiters.getFirst(), completion);
         else driver.executor().execute(completion);
     }

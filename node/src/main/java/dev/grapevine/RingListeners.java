@@ -28,6 +28,8 @@ final class RingListeners {
     private Slots owned = Slots.NONE;
     private long finishedRevocation; // the last one whose listeners have returned
     private long confirmedRevocation;
+    private long lastRevocation;
+    private int unconfirmedSeconds;
 
     RingListeners(String ring, long ringId, Driver driver) {
         this.ring = ring;
@@ -61,7 +63,10 @@ final class RingListeners {
         if (next == owned) return;
         Slots lost = owned.minus(next);
         enqueue(revoked, lost);
-        if (!lost.isEmpty()) executor.execute(ring, () -> onListenersFinished(revocation));
+        if (!lost.isEmpty()) {
+            lastRevocation = revocation;
+            executor.execute(ring, () -> onListenersFinished(revocation));
+        }
         enqueue(assigned, next.minus(owned));
         owned = next;
     }
@@ -121,5 +126,14 @@ final class RingListeners {
     /** Returns whether the current thread is running application code that a hand-off waits for. */
     synchronized boolean waitsForThisThread() {
         return workers.contains(Thread.currentThread());
+    }
+
+    synchronized void onSecond() {
+        unconfirmedSeconds = lastRevocation > confirmedRevocation ? unconfirmedSeconds + 1 : 0;
+    }
+
+    /** Returns whether the application has held on to revoked keys for too long. */
+    synchronized boolean isStalled() {
+        return unconfirmedSeconds >= HealthMonitor.STALL_SECONDS;
     }
 }

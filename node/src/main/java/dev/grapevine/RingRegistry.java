@@ -1,5 +1,7 @@
 package dev.grapevine;
 
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Tags;
@@ -10,6 +12,7 @@ import dev.grapevine.ring.RingEvent;
 import dev.grapevine.ring.RingMembers;
 import dev.grapevine.ring.RingSettings;
 import dev.grapevine.runtime.Driver;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,14 +22,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Holds the rings that a node has opened, passes them the machine's events, and logs their lasting problems. */
-final class RingRegistry {
+final class RingRegistry implements NodeHealth.Check {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long HANDOFF_TIMEOUT_SECONDS = 60; // for work on revoked keys to finish
     private static final long LOG_DELAY_SECONDS = 6; // longer than a cold start or a failover
@@ -145,24 +147,28 @@ final class RingRegistry {
                 .toList();
     }
 
-    /** Returns what the rings add to the node's health. Does not block. */
-    List<NodeHealth.Reason> healthReasons() {
-        if (rings.isEmpty()) return List.of();
-        return Stream.concat(
-                        reason(NodeHealth.Kind.RING_UNAVAILABLE, Ring::unavailableReason),
-                        reason(NodeHealth.Kind.ARBITER_FAILING, Ring::arbiterError))
-                .toList();
+    @Override
+    public void onSecond() {
+        for (Ring ring : rings.values()) ring.listeners().onSecond();
     }
 
-    private Stream<NodeHealth.Reason> reason(NodeHealth.Kind kind, Function<Ring, Optional<String>> problem) {
-        List<String> problems = rings.values().stream()
-                .map(problem)
-                .flatMap(Optional::stream)
-                .distinct()
-                .toList();
-        return problems.isEmpty()
-                ? Stream.of()
-                : Stream.of(new NodeHealth.Reason(kind, List.of(), String.join("; ", problems)));
+    @Override
+    public List<Reason> reasons() {
+        List<Reason> reasons = new ArrayList<>();
+        for (Ring ring : rings.values()) {
+            List<String> name = List.of(ring.name());
+            ring.unavailableReason().ifPresent(text -> reasons.add(new Reason(Kind.RING_UNAVAILABLE, name, text)));
+            ring.configWarning().ifPresent(text -> reasons.add(new Reason(Kind.RING_DEGRADED, name, text)));
+            ring.arbiterError().ifPresent(text -> reasons.add(new Reason(Kind.ARBITER_FAILING, name, text)));
+            if (ring.listeners().isStalled())
+                reasons.add(
+                        new Reason(
+                                Kind.HANDOFF_STALLED,
+                                name,
+                                "keys of ring " + ring.name()
+                                        + " have no owner, because a listener or a request handler on this node does not return: take a thread dump, and restart the process"));
+        }
+        return reasons;
     }
 
     private void scheduleLog(Ring ring) {

@@ -1,12 +1,19 @@
 package dev.grapevine;
 
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.SeedProvider.Listing;
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand.ProvideSeeds;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +25,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.helpers.NOPLogger;
 
 /** Runs a node's seed providers, and gives the machine the union of their answers. Thread-safe. */
-final class SeedDiscovery implements SeedPoller.Host {
+final class SeedDiscovery implements SeedPoller.Host, NodeHealth.Check {
     private static final long DEREGISTER_TIMEOUT_SECONDS = 2;
 
     private final String cluster;
@@ -32,6 +39,7 @@ final class SeedDiscovery implements SeedPoller.Host {
     private final Logger log;
     private final List<SeedPoller> pollers;
     private final AtomicBoolean isStarted = new AtomicBoolean();
+    private volatile boolean isUnready;
     private @Nullable ProvideSeeds submitted; // guarded by this
 
     SeedDiscovery(NodeConfig config, boolean isSimulated, NodeMachine machine, Driver driver, EventRouter router) {
@@ -72,6 +80,41 @@ final class SeedDiscovery implements SeedPoller.Host {
     String problemsInParentheses() {
         String problems = problems();
         return problems.isEmpty() ? "" : " (" + problems + ")";
+    }
+
+    @Override
+    public List<Reason> reasons() {
+        List<Reason> reasons = new ArrayList<>();
+        for (SeedPoller poller : pollers) {
+            String failure = poller.failure();
+            if (failure != null)
+                reasons.add(new Reason(
+                        Kind.SEEDS_FAILING,
+                        List.of(),
+                        failure + ": until it works, new members cannot join and crashed ones keep counting"));
+        }
+        return reasons;
+    }
+
+    /** Tells the providers with which the node registers that it fails its readiness. */
+    void setUnready(boolean isUnready) {
+        this.isUnready = isUnready;
+    }
+
+    /** Returns those of some members that a provider lists as ready at present. */
+    List<Member> listedAsReady(List<Member> members) {
+        Set<Address> ready = new HashSet<>();
+        for (SeedPoller poller : pollers) {
+            Listing listing = poller.listing();
+            if (listing == null || !poller.isCurrent()) continue;
+            for (String seed : listing.ready()) {
+                Address address = Address.parse(seed, driver.address().port());
+                if (address != null) ready.add(address);
+            }
+        }
+        return members.stream()
+                .filter(member -> ready.contains(member.address()))
+                .toList();
     }
 
     /** Stops polling and deregisters the node. Blocks briefly. */
@@ -120,7 +163,7 @@ final class SeedDiscovery implements SeedPoller.Host {
     @Override
     public SeedProvider.Context context(Duration interval) {
         return driver.read(() -> new SeedProvider.Context(
-                cluster, name, machine.membership().self().address(), interval, machine.isInSync()));
+                cluster, name, machine.membership().self().address(), interval, machine.isInSync() && !isUnready));
     }
 
     @Override
@@ -136,6 +179,10 @@ final class SeedDiscovery implements SeedPoller.Host {
     @Override
     public @Nullable Thread spawn(Runnable task) {
         return blocking.spawn("seed-provider", task);
+    }
+
+    Logger log() {
+        return log;
     }
 
     BlockingCalls blocking() {

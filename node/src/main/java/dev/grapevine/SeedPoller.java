@@ -32,6 +32,7 @@ final class SeedPoller {
         void onAnswer();
     }
 
+    private static final String NO_ANSWER = "has not answered yet";
     private static final long TIMEOUT_SECONDS = 10;
     private static final long FIRST_PAUSE_NANOS = 500_000_000;
     private static final long WARN_INTERVAL_NANOS = 60_000_000_000L;
@@ -58,7 +59,7 @@ final class SeedPoller {
     private boolean hasWarned;
     private volatile @Nullable Listing listing;
     private volatile boolean isCurrent;
-    private volatile @Nullable String problem = "has not answered yet";
+    private volatile @Nullable String problem = NO_ANSWER;
 
     SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, Logger log) {
         this.provider = provider;
@@ -101,6 +102,12 @@ final class SeedPoller {
     String problem() {
         String text = problem;
         return text == null ? null : description + " " + text;
+    }
+
+    /** Returns the {@link #problem} if the latest poll has failed, and otherwise null. */
+    @Nullable
+    String failure() {
+        return isCurrent || NO_ANSWER.equals(problem) ? null : problem();
     }
 
     void poll() {

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +76,8 @@ public final class ServiceRegistry {
     private final NodeState<String> registrations; // by id
     private final ServiceReaper reaper;
     private final Map<String, Ref> registered = new HashMap<>(); // this process's services by id; guarded by itself
+    private final Map<String, NodeHealth.Reason> rejections = new ConcurrentSkipListMap<>(); // by id
+    private volatile @Nullable String firstName;
     private boolean hasSetNodeChecks; // guarded by registered
     private final ListenerRegistry listeners;
     private final ServiceIndex index = new ServiceIndex(); // without expired services; changed under the lock of this
@@ -98,6 +101,7 @@ public final class ServiceRegistry {
         node.onMember(this::memberChanged);
         for (Member member : node.members()) refreshAll(member.name());
         reaper.registerHandler();
+        node.addHealthCheck(() -> List.copyOf(rejections.values()));
     }
 
     /** Returns whether the registry keeps its data under this key of the node state. */
@@ -149,16 +153,38 @@ public final class ServiceRegistry {
     private CompletableFuture<WriteResult> register(Service service, UnaryOperator<String> finisher) {
         String text = finisher.apply(ServiceCodec.format(service));
         synchronized (registered) {
-            CompletableFuture<WriteResult> write = registrations.put(service.id(), text);
+            CompletableFuture<WriteResult> write =
+                    registrations.put(service.id(), text).whenComplete((result, error) -> onWritten(service, error));
+            if (firstName == null) firstName = service.name();
             Ref ref = new Ref(service.name(), node.name(), service.id());
             Ref previous = registered.put(service.id(), ref);
             return thenIndex(thenIndex(write, ref), ref.equals(previous) ? null : previous);
         }
     }
 
+    private void onWritten(Service service, @Nullable Throwable error) {
+        if (error == null) rejections.remove(service.id());
+        else
+            rejections.put(
+                    service.id(),
+                    new NodeHealth.Reason(
+                            NodeHealth.Kind.SERVICE_NOT_REGISTERED,
+                            List.of(service.name()),
+                            "the registration of " + service.id() + " was rejected: " + error.getMessage()));
+    }
+
+    /** Returns the members with the service that this process has registered first; all members if it has none. */
+    List<Member> replicas() {
+        String name = firstName;
+        return name == null
+                ? node.members()
+                : find(name).stream().map(Instance::node).distinct().toList();
+    }
+
     /** Deregisters a service of this node. */
     public CompletableFuture<WriteResult> deregister(String id) {
         synchronized (registered) {
+            rejections.remove(id);
             return thenIndex(registrations.remove(id), registered.remove(id));
         }
     }

@@ -8,6 +8,7 @@ import dev.grapevine.topic.TopicEvent.Delivered;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,13 +43,14 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
     }
 
     private final long id;
-    private final String topic;
+    final String topic;
     private final Receiver receiver;
     private final Driver driver;
     private final long maxBytes;
     private volatile @Nullable Executor executor; // null before open() and after close()
     private @Nullable Current current; // used by one task at a time
 
+    private final AtomicLong calls = new AtomicLong(); // likewise, but read by others
     // The rest is guarded by this.
     private final ArrayDeque<Delivered> queue = new ArrayDeque<>(); // the first stays until it is delivered
     private long queuedBytes;
@@ -57,6 +59,9 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
     private boolean isRunning;
     private boolean isPaused;
     private boolean isClosed;
+    private long queuedMessages; // ever
+    private long sampledCalls;
+    private int idleSeconds;
 
     /** @param id unique in this process */
     SubscriberQueue(long id, String topic, Receiver receiver, Driver driver, long maxBytes) {
@@ -93,6 +98,7 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
         if (isClosed) return true;
         if (queuedBytes - largestBytes >= maxBytes) return false;
         queue.add(batch);
+        queuedMessages += batch.messages().count();
         queuedBytes += bytes(batch);
         largestBytes = Math.max(largestBytes, bytes(batch));
         updatePause();
@@ -130,6 +136,7 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
                 if (next == null) return;
                 int length = next.cursor.next();
                 int offset = next.cursor.end() - length;
+                calls.setOpaque(calls.getPlain() + 1);
                 receiver.onMessage(next.batch, next.nextSequence++, offset, length, next.at);
             }
         } finally {
@@ -146,5 +153,13 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
         updatePause();
         Delivered batch = queue.peek();
         return batch == null ? null : new Current(batch, driver.instant(batch.atNanos()));
+    }
+
+    @Override
+    public synchronized int countIdleSecond() {
+        long before = sampledCalls;
+        sampledCalls = calls.get();
+        idleSeconds = sampledCalls == before && sampledCalls < queuedMessages ? idleSeconds + 1 : 0;
+        return idleSeconds;
     }
 }

@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Keeps a node's TLS context and denylist current, and reports what is wrong with them. Thread-safe. */
-final class TlsWatcher implements StreamTls {
+final class TlsWatcher implements StreamTls, NodeHealth.Check {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final long MAX_WARNING_MILLIS = Duration.ofDays(30).toMillis();
@@ -110,7 +110,8 @@ final class TlsWatcher implements StreamTls {
         return identity;
     }
 
-    List<Reason> reasons() {
+    @Override
+    public List<Reason> reasons() {
         return reasons;
     }
 

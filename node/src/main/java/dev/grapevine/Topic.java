@@ -119,8 +119,15 @@ public final class Topic<T> {
         private final long sequence;
         private final CompletableFuture<TopicCommand.Published> batch;
         private final Driver driver;
+        private final FailingOperations operations;
 
-        Publication(TopicId topic, long sequence, CompletableFuture<TopicCommand.Published> batch, Driver driver) {
+        Publication(
+                TopicId topic,
+                long sequence,
+                CompletableFuture<TopicCommand.Published> batch,
+                Driver driver,
+                FailingOperations operations) {
+            this.operations = operations;
             this.topic = topic;
             this.batch = batch;
             this.sequence = sequence;
@@ -174,7 +181,9 @@ public final class Topic<T> {
                         RejectionReason.UNSUPPORTED,
                         "BEST_EFFORT messages are not acknowledged; use RELIABLE or FIFO"));
             long startNanos = driver.nowNanos();
-            return count().thenCompose(now -> poll(now, startNanos, timeoutNanos));
+            return count().thenCompose(now -> poll(now, startNanos, timeoutNanos))
+                    .whenComplete((delivery, error) ->
+                            operations.onDelivery(topic.name(), error, driver.nowNanos() - startNanos));
         }
 
         private CompletableFuture<Delivery> poll(TopicCommand.Delivery last, long startNanos, long timeoutNanos) {

@@ -674,6 +674,11 @@ public final class NodeMachine implements Machine {
         return protocols.get(InitialSync.class).isInSync();
     }
 
+    /** Returns whether this node is in sync, or has assumed a cold start. */
+    public boolean isReady() {
+        return isInSync() || context.isColdStart();
+    }
+
     /** Returns the topic protocol. */
     public TopicProtocol topics() {
         return protocols.get(TopicProtocol.class);

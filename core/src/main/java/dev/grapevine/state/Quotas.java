@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /**
  * Decides whether a collection may grow. Unless it was given a quota, it may take four times the space that is still free: a
@@ -127,17 +128,17 @@ public final class Quotas {
                 + lowest.member() + " allows";
     }
 
-    /** Describes the collections that are at their quota, or that have rejected a write here lately and still would. */
-    public List<String> describeFull() {
+    /** Passes the names and descriptions of the collections that are at their quota, or that have rejected a write here lately and still would. */
+    public void forEachFull(BiConsumer<String, String> action) {
         Set<StateKey> full = new LinkedHashSet<>(usage.largeCollections());
         configured.keySet().forEach(namespace -> full.add(StateUsage.collectionKey(StateKey.shared(namespace, ""))));
         full.removeIf(key -> usage.collectionBytes(key) == 0 || hasRoom(key, usage.collectionBytes(key) / FULL_SHARE));
         for (Rejection rejection : rejections)
             if (usage.collectionBytes(rejection.collection) == rejection.usedBytes
                     && !hasRoom(rejection.collection, rejection.growth)) full.add(rejection.collection);
-        return full.stream()
-                .map(key -> Namespaces.describeCollection(key) + " is full: " + explain(key))
-                .toList();
+        for (StateKey key : full)
+            action.accept(
+                    Namespaces.collectionOf(key), Namespaces.describeCollection(key) + " is full: " + explain(key));
     }
 
     private boolean hasRoom(StateKey key, long growth) {

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 
 /** Observes a running machine on its event loop. Implementations must not block or call the driver. */
@@ -14,6 +15,14 @@ public interface MachineObserver {
 
     /** Called before a command's caller learns of its success; the machine may be read here. */
     default void beforeCompletion() {}
+
+    /**
+     * Called when a command that somebody waits for has ended.
+     *
+     * @param outcome its result or exception
+     * @param startNanos the machine's time when it began
+     */
+    default void onOutcome(Command command, Object outcome, long startNanos) {}
 
     /**
      * Called after an input and its effects; the machine may be read here.

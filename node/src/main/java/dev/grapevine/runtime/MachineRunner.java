@@ -177,7 +177,12 @@ final class MachineRunner implements LoopHandler {
             return;
         }
         long id = ++lastCommandId;
-        if (onDone != null) pendingCommands.put(id, onDone);
+        long atNanos = loop.nowNanos() - startNanos;
+        if (onDone != null)
+            pendingCommands.put(id, outcome -> {
+                observer.onOutcome(command, outcome, atNanos);
+                onDone.accept(outcome);
+            });
 
         deliver(new Input.CommandReceived(id, command));
     }

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -49,7 +50,7 @@ public final class WriteAheadLog implements AutoCloseable {
     // Guarded by this:
     private Batch pending = new Batch();
     private Consumer<? super @Nullable IOException> errorListener = error -> {};
-    private @Nullable IOException failure; // set until the disk recovers
+    private volatile @Nullable IOException failure; // set until the disk recovers
     private boolean closed;
     // Used only by the writer thread:
     private long nextFsyncNanos = System.nanoTime(); // a previous process may not have fsynced
@@ -58,6 +59,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private boolean isUnchecked; // written since the last verification
 
     private volatile boolean needsSnapshot;
+    private volatile long writingSinceNanos = Long.MAX_VALUE;
 
     /** The writer's next batch. */
     private static final class Batch {
@@ -207,12 +209,20 @@ public final class WriteAheadLog implements AutoCloseable {
         return flush;
     }
 
+    /** Says why changes do not reach the disk: the last write has failed, or the present one exceeds the timeout. */
+    public Optional<String> problem(Duration timeout) {
+        if (writingSinceNanos < System.nanoTime() - timeout.toNanos()) return Optional.of("the disk does not respond");
+        return Optional.ofNullable(failure).map(IOException::toString);
+    }
+
     // ---- writer thread ----
 
     private void run() {
         for (boolean isLast = false; !isLast; ) {
             awaitWork();
+            writingSinceNanos = System.nanoTime();
             isLast = writeBatch();
+            writingSinceNanos = Long.MAX_VALUE;
         }
         try {
             log.close();

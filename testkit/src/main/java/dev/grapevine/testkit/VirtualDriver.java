@@ -17,6 +17,7 @@ import dev.grapevine.sim.Traffic;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -114,15 +115,12 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
 
     @Override
     public CompletableFuture<Object> command(Command command) {
-        return futureOf(() -> simulation.command(host, command));
+        return commandLazily(() -> command);
     }
 
     @Override
     public CompletableFuture<Object> commandLazily(Supplier<Command> command) {
-        return futureOf(() -> simulation.commandLazily(host, command));
-    }
 
-    private CompletableFuture<Object> futureOf(Supplier<CommandResult> submission) {
         time.check();
         CompletableFuture<Object> future = new VirtualFuture<>(time);
         if (stopped) {
@@ -130,10 +128,12 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
             return future;
         }
         pending.add(future);
-        CommandResult reply = submission.get();
+
         // Deferred, since dependent stages may send commands while the machine is still handling this one.
-        reply.whenDone(
-                () -> time.after(Duration.ZERO, this, "a dependent stage of a future", () -> complete(future, reply)));
+        run(
+                command,
+                reply -> time.after(
+                        Duration.ZERO, this, "a dependent stage of a future", () -> complete(future, reply)));
         return future;
     }
 
@@ -175,8 +175,20 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         CompletableFuture<Object> future = new CompletableFuture<>();
         future.whenComplete((result, error) -> onDone.accept(error == null ? result : error));
         pending.add(future);
-        CommandResult reply = simulation.commandLazily(host, command);
-        reply.whenDone(() -> complete(future, reply));
+        run(command, reply -> complete(future, reply));
+    }
+
+    private void run(Supplier<Command> command, Consumer<CommandResult> onDone) {
+        long atNanos = machineNanos();
+        List<Command> built = new ArrayList<>(1); // stays empty if the host is down
+        CommandResult reply = simulation.commandLazily(host, () -> {
+            built.add(command.get());
+            return built.getFirst();
+        });
+        reply.whenDone(() -> {
+            built.forEach(done -> observer.onOutcome(done, outcome(reply), atNanos));
+            onDone.accept(reply);
+        });
     }
 
     @Override

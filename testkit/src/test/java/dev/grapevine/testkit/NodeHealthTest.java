@@ -167,7 +167,7 @@ class NodeHealthTest {
         cluster.always(
                 "current despite " + kind, ofSeconds(30), () -> node.health().isCurrent());
         fault.heal();
-        cluster.eventually("healthy after " + kind, Duration.ofMinutes(15), () -> allHealthy(cluster));
+        cluster.eventually("healthy after " + kind, ofSeconds(60), () -> allHealthy(cluster));
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
@@ -177,7 +177,7 @@ class NodeHealthTest {
         cluster.runFor(ofSeconds(20));
         assertThat(last.health().has(Kind.ISOLATED)).isTrue();
         last.forceLeave(cluster.node(1).name()).join();
-        assertThat(last.health()).isEqualTo(new NodeHealth(List.of(), Duration.ZERO));
+        assertThat(last.health()).isEqualTo(new NodeHealth(List.of(), Duration.ZERO, true));
         cluster.runFor(ofSeconds(60));
         cluster.start(1);
         cluster.always("current", ofSeconds(10), () -> last.health().isCurrent());

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Knows which members have a cache, from their node state, and clears it when one of them may have evicted unheard. A
@@ -34,11 +35,11 @@ final class CachePeers implements AutoCloseable {
     private final Runnable clearOthers;
     private final List<Subscription> subscriptions;
 
-    // Guarded by this. Node state is dropped with its member, maybe before the listener hears of that.
-    private final Set<String> peers = new HashSet<>();
+    // Changed under this lock. Node state is dropped with its member, maybe before the listener hears of that.
+    private final Set<String> peers = ConcurrentHashMap.newKeySet();
     private final Set<String> unconfirmed =
             new HashSet<>(); // silent since this cache was opened; so may theirs have been
-    private final Set<String> failed = new HashSet<>();
+    private final Set<String> failed = ConcurrentHashMap.newKeySet();
     private boolean isAnyGone;
     private boolean isClosed;
     private Subscription timer = () -> {};
@@ -112,6 +113,12 @@ final class CachePeers implements AutoCloseable {
             }
             case JOINED, UPDATED, SUSPECTED, REFUTED -> {}
         }
+    }
+
+    /** Returns whether half of the members with this cache, or more, have failed. Does not block. */
+    boolean isCutOff() {
+        int down = failed.size();
+        return down > 0 && 2 * down >= peers.size();
     }
 
     private static boolean followsLeave(MemberChanged change) {

@@ -2,6 +2,7 @@ package dev.grapevine.caffeine;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeState;
 import dev.grapevine.Subscription;
 import dev.grapevine.Topic;
@@ -26,6 +27,7 @@ final class EvictionChannel implements AutoCloseable {
     private final Topic<String> topic;
     private final Consumer<String> evict;
     private final CachePeers peers;
+    private final Subscription healthCheck;
     private final List<Subscription> subscriptions;
     private final Set<String> heardFromStart = ConcurrentHashMap.newKeySet(); // members whose first eviction arrived
     private final AtomicBoolean hasUnsent = new AtomicBoolean();
@@ -41,9 +43,27 @@ final class EvictionChannel implements AutoCloseable {
                 node.onMember(this::onMember),
                 node.state().nodeState(Codec.STRING).onKeyChange(topic.name(), this::onHasEvicted));
         this.peers = new CachePeers(node, topic.name(), () -> evict.accept(KeyIds.ANY), () -> publish(KeyIds.ANY));
+        this.healthCheck = node.addHealthCheck(new NodeHealth.Check() {
+            @Override
+            public List<NodeHealth.Reason> reasons() {
+                if (!hasUnsent.get() && !peers.isCutOff()) return List.of();
+                String cause = hasUnsent.get()
+                        ? "the node has rejected an eviction, so other members"
+                        : "half of the members that have it are unreachable, so this one";
+                return List.of(new NodeHealth.Reason(
+                        NodeHealth.Kind.CACHE_UNRELIABLE,
+                        List.of(cacheName),
+                        "cache " + cacheName + ": " + cause + " may serve stale values"));
+            }
+
+            @Override
+            public void onSecond() {
+                if (hasUnsent.getAndSet(false)) publish(KeyIds.ANY);
+            }
+        });
     }
 
-    /** Sends an eviction. If the node rejects it, the next one that it accepts is followed by one of all keys. */
+    /** Sends an eviction. If the node rejects it, one of all keys follows as soon as the node accepts that. */
     CompletableFuture<Topic.Publication> publish(String id) {
         return topic.publish(sender + id).whenComplete((publication, failure) -> {
             if (publication == null) hasUnsent.set(true);
@@ -83,5 +103,6 @@ final class EvictionChannel implements AutoCloseable {
     public void close() {
         subscriptions.forEach(Subscription::close);
         peers.close();
+        healthCheck.close();
     }
 }

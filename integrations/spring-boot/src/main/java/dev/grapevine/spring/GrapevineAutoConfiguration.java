@@ -40,6 +40,11 @@ class GrapevineAutoConfiguration {
     }
 
     @Bean
+    AvailabilityReporter grapevineAvailability(Grapevine node, ApplicationContext context) {
+        return new AvailabilityReporter(node, context);
+    }
+
+    @Bean
     ListenerSubscriber grapevineListeners(
             Grapevine node, ConfigurableListableBeanFactory beans, Environment environment) {
         return new ListenerSubscriber(node, beans, environment);

@@ -4,9 +4,10 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
- * What the health indicator shows. The node is down if it is closed or has a name conflict. A degraded node is up, with
+ * What the health indicator shows. The node is down if it has stopped or has a name conflict. A degraded node is up, with
  * its reasons in the details: restarting it would not fix the network.
  *
  * @param status {@code UP} or {@code DOWN}
@@ -14,13 +15,26 @@ import java.util.Map;
 record HealthReport(String status, Map<String, Object> details) {
     static HealthReport of(Grapevine node) {
         NodeHealth state = node.health();
-        Map<String, String> reasons = new LinkedHashMap<>();
+        Map<String, Map<String, Object>> reasons = new LinkedHashMap<>();
         for (NodeHealth.Reason reason : state.reasons())
-            reasons.put(reason.kind().name(), reason.message());
+            reasons.put(
+                    reason.kind().name(),
+                    new TreeMap<>(Map.of(
+                            "feature",
+                            reason.feature().name(),
+                            "affected",
+                            reason.affected(),
+                            "since",
+                            reason.since().toString(),
+                            "message",
+                            reason.message(),
+                            "command",
+                            reason.command())));
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("name", node.name());
         details.put("liveMembers", node.liveMembers());
         details.put("health", state.status().name());
+        details.put("ready", state.isReady());
         details.put("stalenessMillis", state.staleness().toMillis());
         details.put("reasons", reasons);
         if (state.status() != NodeHealth.Status.DOWN) return new HealthReport("UP", details);

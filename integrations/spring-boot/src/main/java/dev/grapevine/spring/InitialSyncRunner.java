@@ -12,7 +12,7 @@ import org.springframework.core.Ordered;
 
 /**
  * Delays the application's readiness until the node's initial sync completes; Spring Boot reports
- * readiness only after its runners have returned. Later changes in the cluster do not affect readiness.
+ * readiness only after its runners have returned. From then on the {@link AvailabilityReporter} decides.
  */
 final class InitialSyncRunner implements ApplicationRunner, Ordered {
     private static final Logger LOG = LoggerFactory.getLogger(InitialSyncRunner.class);

@@ -130,7 +130,7 @@ class StarterIT {
                     "DEGRADED".equals(indicator.health().getDetails().get("health")));
             assertThat(indicator.health().getStatus()).isEqualTo(Status.UP);
             assertThat(indicator.health().getDetails().get("reasons").toString())
-                    .contains("NOT_JOINED=no seed has responded");
+                    .contains("NOT_JOINED=", "message=no seed has responded", "since=20", "command=grapevine doctor");
         });
     }
 

@@ -1,0 +1,182 @@
+package dev.grapevine;
+
+import dev.grapevine.NodeHealth.Reason;
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.RuntimeEvent;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.StalenessTracker;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.swim.Membership;
+import dev.grapevine.topic.TopicEvent;
+import dev.grapevine.transport.PathChanged;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.engine.PeerRefused;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies what a node's health depends on out of its machine, so that other threads can read it without waiting for the
+ * event loop. Staleness is computed from the reader's clock, so it grows while the loop is stuck too.
+ */
+final class MachineHealth {
+    final RecentFaults losses = new RecentFaults();
+
+    private final NodeMachine machine;
+    private final StalenessTracker staleness;
+    private final long laggingAfterNanos;
+    private final Supplier<@Nullable String> unresolvedName;
+    private final @Nullable TlsWatcher tls;
+    private boolean isSilent; // these three are used only on the event loop
+    private boolean havePathsChanged;
+    private long quorumVersion;
+    private volatile Supplier<String> providerProblems = () -> "";
+    private volatile String refusal = ""; // the last on a connection that this node opened, since it last gained a peer
+    private volatile Member self;
+    private volatile boolean hasSynced;
+    private volatile long currentAsOfNanos;
+    private volatile @Nullable Reason noQuorum;
+    private volatile @Nullable Member conflicting;
+    private volatile @Nullable Reason disconnected;
+    private volatile List<PathStatus> degradedPaths = List.of();
+
+    /** @param unresolvedName supplies the advertised name while it has no address; thread-safe */
+    MachineHealth(NodeMachine machine, Supplier<@Nullable String> unresolvedName, @Nullable TlsWatcher tls) {
+        this.tls = tls;
+        this.self = machine.membership().self();
+        this.machine = machine;
+        this.staleness = machine.staleness();
+        this.laggingAfterNanos = staleness.laggingAfterNanos();
+        this.unresolvedName = unresolvedName;
+    }
+
+    /** Sets the source of what is wrong with the seed providers; it must be thread-safe, and empty if nothing is. */
+    void explainNotJoined(Supplier<String> providerProblems) {
+        this.providerProblems = providerProblems;
+    }
+
+    void onEvent(Event event) {
+        switch (event) {
+            case MembershipEvent.Isolated isolated -> isSilent = true;
+            case MembershipEvent.Rejoined rejoined -> isSilent = false;
+            case MembershipEvent.MemberChanged change -> {
+                havePathsChanged |= !degradedPaths.isEmpty();
+                if (change.member().status() == Status.ALIVE) refusal = "";
+            }
+            case PeerRefused refused when refused.isDialed() -> refusal = refused.message();
+            case RuntimeEvent.TlsFailed failed when failed.isDialed() -> refusal = failed.message();
+            case StateEvent.SetAside dropped -> losses.add(HealthReasons.setAside(dropped));
+            case TopicEvent.Lost lost ->
+                losses.add(HealthReasons.lost(
+                        List.of(lost.topic()),
+                        "messages from " + lost.publisher().origin() + " on topic " + lost.topic()));
+            case TopicEvent.LostOnUnknownTopics lost ->
+                losses.add(HealthReasons.lost(
+                        List.of(), "messages from " + lost.publisher().origin()));
+            case TopicEvent.Missed missed -> losses.add(HealthReasons.lost(List.of(), "any messages of its outage"));
+            case TopicEvent.CutOff cutOff -> losses.add(HealthReasons.cutOff(cutOff.member()));
+            case RuntimeEvent.MachineError(Throwable cause) -> losses.add(HealthReasons.internalError(cause));
+            case PathChanged change -> havePathsChanged = true;
+            default -> {}
+        }
+    }
+
+    /** Called on the event loop after every input. */
+    @SuppressWarnings("ReferenceEquality") // only saves volatile writes
+    void afterInput() {
+        Membership membership = machine.membership();
+        Member holder = membership.conflictingMember();
+        Reason reason = holder == null ? disconnected(membership) : null;
+        long asOfNanos = staleness.currentAsOfNanos();
+        if (membership.self() != self) self = membership.self();
+        if (!hasSynced && machine.isReady()) hasSynced = true;
+        updateQuorum(membership);
+        if (holder != conflicting) conflicting = holder;
+        if (reason != disconnected) disconnected = reason;
+        if (asOfNanos != currentAsOfNanos) currentAsOfNanos = asOfNanos;
+        if (havePathsChanged) degradedPaths = List.copyOf(machine.degradedPaths());
+        havePathsChanged = false;
+    }
+
+    private void updateQuorum(Membership membership) {
+        int live = membership.liveMembers();
+        if (live <= 1 || membership.hasPartialView() || live >= machine.state().quorum()) {
+            if (noQuorum != null) noQuorum = null;
+        } else if (quorumVersion != membership.version()) {
+            quorumVersion = membership.version();
+            List<String> failed = membership.members().stream()
+                    .filter(member -> member.status() == Status.FAILED)
+                    .map(Member::name)
+                    .sorted()
+                    .toList();
+            noQuorum = failed.size() < live ? null : HealthReasons.noQuorum(live, failed);
+        }
+    }
+
+    private @Nullable Reason disconnected(Membership membership) {
+        String blocker = membership.coldStartBlocker();
+        if (!blocker.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(blocker);
+        if (membership.isQuarantined()) return HealthReasons.QUARANTINED;
+        if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
+        if (membership.isJoining()) return HealthReasons.NOT_JOINED;
+        return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;
+    }
+
+    /** Returns whether another member has this node's name. Thread-safe. */
+    boolean hasNameConflict() {
+        return conflicting != null;
+    }
+
+    /** Returns what this node's certificate says; null without TLS. Thread-safe. */
+    @Nullable
+    PeerIdentity identity() {
+        return tls == null ? null : tls.identity();
+    }
+
+    /** Returns the same list until a path changes. */
+    List<PathStatus> degradedPaths() {
+        return degradedPaths;
+    }
+
+    Address address() {
+        return self.address();
+    }
+
+    /** Returns whether the node has finished its initial sync, or has assumed a cold start. */
+    boolean hasSynced() {
+        return hasSynced;
+    }
+
+    long stalenessNanos(long nowNanos) {
+        return Math.max(0, nowNanos - currentAsOfNanos);
+    }
+
+    /** Returns what is wrong with membership, the network and state at the machine's time {@code nowNanos}. Thread-safe. */
+    List<Reason> reasons(long nowNanos) {
+        if (self.status() == Status.LEFT) return List.of(HealthReasons.LEFT);
+        long stalenessNanos = stalenessNanos(nowNanos);
+        List<Reason> reasons = new ArrayList<>();
+        Member holder = conflicting;
+        if (holder != null) reasons.add(HealthReasons.nameConflict(holder));
+        Reason reason = disconnected;
+        if (HealthReasons.NOT_JOINED.equals(reason)) reason = HealthReasons.notJoined(providerProblems.get());
+        String refused = refusal;
+        if (reason != null) reasons.add(refused.isEmpty() ? reason : new Reason(reason.kind(), List.of(), refused));
+
+        if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
+        Reason quorum = noQuorum;
+        if (quorum != null) reasons.add(quorum);
+        reasons.addAll(HealthReasons.of(machine.state().quotas()));
+        String name = unresolvedName.get();
+        if (name != null) reasons.add(HealthReasons.unresolved(name));
+        List<PathStatus> paths = degradedPaths;
+        if (!paths.isEmpty()) reasons.addAll(HealthReasons.of(paths));
+        return reasons;
+    }
+}
