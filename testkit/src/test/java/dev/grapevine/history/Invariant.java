@@ -13,7 +13,8 @@ record Invariant(String name, BiConsumer<History, Checks> check) {
                     ExpiryInvariants.ALL,
                     TopicInvariants.ALL,
                     RpcInvariants.ALL,
-                    NetworkInvariants.ALL)
+                    NetworkInvariants.ALL,
+                    HealthInvariants.ALL)
             .flatMap(List::stream)
             .toList();
 

@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 /** Reused addresses, and what a node says about its network. */
 final class NetworkInvariants {
     /** The health of a survivor at the end of the run. */
-    record FinalHealth(NodeHealth health) {}
+    record FinalHealth(NodeHealth health, long failedMembers) {}
 
     /** The health of a process that has been cut off from all others for more than ten seconds. */
     record HealthWhileAlone(NodeHealth health) {}
@@ -42,6 +42,9 @@ final class NetworkInvariants {
                     return history.events(FinalHealth.class).stream()
                             .flatMap(other -> other.fact().health().reason(reason.kind()).stream())
                             .anyMatch(other -> other.message().matches(".*(no quorum|waiting for seeds).*"));
+                if (reason.kind() == NodeHealth.Kind.QUORUM_LOST
+                        || reason.affected().equals(List.of("replicatedToQuorum")))
+                    return report.fact().failedMembers() > peers.size();
                 List<String> affected = peers.stream()
                         .filter(peer -> hasFault(history.plan().network(), reason.kind(), self, peer))
                         .map(peer -> peer.name)

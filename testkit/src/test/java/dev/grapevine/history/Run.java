@@ -1,5 +1,6 @@
 package dev.grapevine.history;
 
+import dev.grapevine.membership.Status;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ final class Run {
         Nemesis nemesis = new Nemesis(cluster, rings == null ? instance -> {} : rings::sample);
         Map<Instance, Long> generations = new HashMap<>();
         cluster.every(0.5, () -> cluster.inspect(generations));
+        cluster.every(HealthInvariants.SAMPLE_INTERVAL, () -> HealthInvariants.sample(cluster));
         cluster.every(CALL_INTERVAL, this::callWorkloads);
 
         cluster.coldStart();
@@ -55,7 +57,13 @@ final class Run {
         cluster.sleep(QUIET);
         for (Instance survivor : cluster.active()) {
             cluster.workloads().forEach(workload -> workload.finish(survivor));
-            cluster.history.add(survivor, new NetworkInvariants.FinalHealth(survivor.node.health()));
+            cluster.history.add(
+                    survivor,
+                    new NetworkInvariants.FinalHealth(
+                            survivor.node.health(),
+                            survivor.node.members().stream()
+                                    .filter(member -> member.status() == Status.FAILED)
+                                    .count()));
         }
     }
 

@@ -19,7 +19,8 @@ import java.util.random.RandomGenerator;
  * assertTrue(report.passed(), report::toString);
  * }</pre>
  *
- * It fails on a second owner, a resurrected key or a lost write, if anything does not work 30 s after an event, or if heap
+ * It fails on a second owner, a resurrected key or a lost write, if anything does not work 30 s after an event, if
+ * health misses a failure or raises a false alarm, or if heap
  * or idle traffic end above 1.2 times those of the first day. Not thread-safe.
  */
 public final class PodLife {

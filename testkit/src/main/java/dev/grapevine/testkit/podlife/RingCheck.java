@@ -13,6 +13,8 @@ import java.util.stream.IntStream;
 
 /** Runs an exclusive ring, and checks that each key has one owner, whose fencing token is the highest so far. */
 final class RingCheck implements Application {
+    static final String RING = "pod-life";
+
     private static final List<String> KEYS =
             IntStream.range(0, 32).mapToObj(i -> "job-" + i).toList();
 
@@ -29,7 +31,7 @@ final class RingCheck implements Application {
     @Override
     public void start(Grapevine node) {
         rings.keySet().removeIf(Grapevine::isClosed);
-        Ring ring = node.ring("pod-life", RingOptions.exclusive(3));
+        Ring ring = node.ring(RING, RingOptions.exclusive(3));
         rings.put(node, ring);
         ring.onAssigned(assigned -> KEYS.stream()
                 .filter(assigned)

@@ -9,9 +9,11 @@ import dev.grapevine.sim.scenario.Footprint;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.IntConsumer;
@@ -26,6 +28,15 @@ final class Run {
     private static final double RECOVERY_SECONDS = 30;
     private static final double PROGRESS_DEADLINE_SECONDS = 600; // as for a Deployment
     private static final double MAX_GROWTH = 1.2;
+    private static final double ALARM_SECONDS = 60;
+
+    /** These tell of the recent past, so they may outlast the recovery. */
+    private static final Set<NodeHealth.Kind> RECENT = EnumSet.of(
+            NodeHealth.Kind.STATE_SET_ASIDE,
+            NodeHealth.Kind.REPLICATION_FAILING,
+            NodeHealth.Kind.RPC_FAILING,
+            NodeHealth.Kind.TOPIC_STALLED,
+            NodeHealth.Kind.MESSAGES_LOST);
 
     /** Longer than departed members and the markers of removed keys are kept. */
     private static final Duration NIGHT = Duration.ofMinutes(23);
@@ -44,6 +55,7 @@ final class Run {
     private final Platform platform;
     private final Controller controller;
     private final Events events;
+    private final HealthCheck health;
     private final List<String> violations = new ArrayList<>();
     private final RingCheck ring = new RingCheck(this::violate);
     private final StateCheck state = new StateCheck();
@@ -53,6 +65,7 @@ final class Run {
     private int day = 1;
     private boolean isServing = true;
     private boolean hasOverlap;
+    private boolean hasFault = true;
     private double lastPausesSeconds;
 
     Run(PodLife plan, SimulatedCluster cluster, Volumes volumes) {
@@ -63,6 +76,8 @@ final class Run {
         platform = new Platform(cluster, plan.replicas, this::settings, this::beforeExit);
         controller = new Controller(platform, plan.replicas, plan.hasVolumes);
         events = new Events(platform, controller);
+        health = new HealthCheck(platform, this::violate);
+        applications.add(health);
         applications.addAll(plan.applications);
         platform.onStart(node -> applications.forEach(application -> application.start(node)));
     }
@@ -132,7 +147,11 @@ final class Run {
         controller.tick();
         String owner = ring.sampleOwner();
         if (!owner.equals(owners.getLast().name())) owners.add(new Report.Owner(platform.now(), owner));
-        if (isServing && platform.random.nextInt(TICKS_PER_REQUEST) == 0) serveRequest();
+        health.onOwner(!owner.isEmpty());
+        if (platform.random.nextInt(TICKS_PER_REQUEST) == 0) {
+            if (!hasFault) health.requireNoAlarm();
+            if (isServing) serveRequest();
+        }
         cluster.after(TICK, this::tick);
     }
 
@@ -158,6 +177,9 @@ final class Run {
             runFor(lastPausesSeconds + FLAP_MEMORY_SECONDS - platform.now());
             lastPausesSeconds = platform.now();
         }
+        hasFault = hasOverlap
+                || !EnumSet.of(Events.Kind.ROLLOUT, Events.Kind.AUTOSCALING, Events.Kind.PEAK)
+                        .contains(kind);
         List<Report.Event> begun = new ArrayList<>(List.of(begin(kind.label(), events.begin(kind))));
         if (hasOverlap) {
             runFor(platform.random.nextDouble(8));
@@ -210,6 +232,13 @@ final class Run {
         for (Report.Event event : begun)
             timeline.add(
                     new Report.Event(day, event.kind(), event.details(), event.start(), end, platform.now() - end));
+        awaitNoAlarm(platform.now() + ALARM_SECONDS);
+    }
+
+    private void awaitNoAlarm(double deadline) {
+        while (!health.alarm().isEmpty() && platform.now() < deadline) cluster.runFor(TICK);
+        if (!health.alarm().isEmpty()) violate("alarms-end: 60 s after the recovery " + health.alarm());
+        hasFault = false;
     }
 
     private void awaitRecovery(double deadline) {
@@ -217,7 +246,7 @@ final class Run {
         String problem;
         while (!(problem = problem()).isEmpty() && platform.now() < deadline) cluster.runFor(TICK);
         if (problem.isEmpty()) {
-            CompletableFuture<?> write = state.probe(platform.any(platform.nodes()));
+            CompletableFuture<?> write = StateCheck.probe(platform.any(platform.nodes()));
             cluster.runUntil(write::isDone, Duration.ofMillis((long) (1000 * Math.max(0, deadline - platform.now()))));
             if (write.state() != Future.State.SUCCESS) problem = "a write does not reach a quorum and all members";
         }
@@ -231,12 +260,11 @@ final class Run {
         for (Pod pod : platform.pods) {
             if (pod.node == null) return pod.name + " does not run";
             List<NodeHealth.Reason> reasons = pod.node().health().reasons().stream()
-                    .filter(reason ->
-                            reason.kind() != NodeHealth.Kind.STATE_SET_ASIDE) // a notice of what it has repaired
+                    .filter(reason -> !RECENT.contains(reason.kind()))
                     .toList();
             if (!reasons.isEmpty())
                 return pod.name + " reports: " + reasons.getFirst().message();
-            if (!pod.isSynced) return pod.name + " is not ready";
+            if (!pod.isSynced || !pod.node().health().isReady()) return pod.name + " is not ready";
             List<Member> members = pod.node().members().stream()
                     .filter(member -> member.status() != Status.LEFT)
                     .toList();

@@ -101,7 +101,7 @@ final class StateCheck implements Application {
     }
 
     /** Makes a write that completes once a quorum and all members have it. */
-    CompletableFuture<?> probe(Grapevine node) {
+    static CompletableFuture<?> probe(Grapevine node) {
         return node.state()
                 .lwwMap("pod-life-probe", Codec.STRING)
                 .put("last", "")
