@@ -8,6 +8,9 @@ module dev.grapevine {
     requires static java.management;
 
     exports dev.grapevine;
+    exports dev.grapevine.management to
+            dev.grapevine.testkit,
+            dev.grapevine.spring;
     exports dev.grapevine.runtime to
             dev.grapevine.testkit,
             dev.grapevine.spring,

@@ -9,6 +9,7 @@ import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
+import dev.grapevine.management.Management;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -19,6 +20,7 @@ import dev.grapevine.protocol.SortedList;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcProtocol;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.rumor.RumorSettings;
@@ -94,6 +96,7 @@ public final class Grapevine implements AutoCloseable {
     private final Rpc rpc;
     private final DecodingFailures decodingFailures;
     private final RingRegistry rings;
+    private final LocalManagement management;
     private final SeedDiscovery discovery;
     final HealthMonitor health;
     private final Object lock = new Object();
@@ -152,15 +155,22 @@ public final class Grapevine implements AutoCloseable {
                 listeners,
                 () -> rings.handOff().thenRun(topics::beforeDrain).thenRun(replica.writes()::stopAccepting),
                 config.drainTimeout);
-        InspectionHandler inspections = new InspectionHandler(this, driver, executor, config.inspectable);
+
         this.rpc = new Rpc(
                 handlers, new OwnerRequests(driver, handlers, rings, this::snapshot, operations), decodingFailures);
         this.health =
                 new HealthMonitor(this, driver, router.health(), new Readiness(this, rpc, discovery), discovery.log());
         List.of(operations, rings, listeners, discovery, decodingFailures.recent)
                 .forEach(health::add);
+
+        this.management = new LocalManagement(this, machine, replica, rings, topics, config);
+        InspectionHandler inspections =
+                new InspectionHandler(this, driver, executor, management, machine.settings(), config.inspectable);
+        
         router.setInternalHandler(event -> {
-            if (event instanceof RequestReceived received)
+            if (event instanceof RequestReceived received && received.handler().equals(RpcProtocol.MANAGEMENT_HANDLER))
+                inspections.onPeerRequest(received);
+            else if (event instanceof RequestReceived received)
                 handlers.onRequestReceived(
                         received.session() == 0
                                 ? received.withIdentity(router.health().identity())
@@ -495,7 +505,18 @@ public final class Grapevine implements AutoCloseable {
 
     /** Returns the encryption keys, for rotating them without downtime. */
     public Keyring keyring() {
-        return new Keyring(driver);
+        return new Keyring(driver, machine);
+    }
+
+    /**
+     * Returns what the CLI can ask this node, for Grapevine's own tools in this process. Writes are logged with {@code caller}.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("exports")
+    public Management management(String caller) {
+        return management.as(
+                new LocalManagement.Caller(Objects.requireNonNull(caller, "caller must not be null"), true));
     }
 
     /**
@@ -927,11 +948,12 @@ public final class Grapevine implements AutoCloseable {
         /**
          * Like {@link #encryptionKey(byte[])}, with a Base64 key as printed by {@code grapevine keygen}.
          *
-         * @param text 32 bytes in Base64, or 64 hexadecimal digits
+         * @param text 32 bytes in Base64, or 64 hexadecimal digits. Up to seven further keys may follow after commas; they only decrypt
          * @throws IllegalArgumentException if it is invalid; the message does not include the key
          */
         public Builder encryptionKey(String text) {
-            return encryptionKey(NodeConfig.parseKey(Objects.requireNonNull(text, "encryptionKey must not be null")));
+            config.keys = NodeConfig.parseKeys(Objects.requireNonNull(text, "encryptionKey must not be null"));
+            return this;
         }
 
         /**
@@ -1058,6 +1080,16 @@ public final class Grapevine implements AutoCloseable {
          */
         public Builder disableInspection() {
             config.inspectable = false;
+            return this;
+        }
+
+        /**
+         * Lets the CLI change the cluster through this node: {@code grapevine force-leave}, {@code state delete}, {@code state quota} and
+         * {@code keyring}. The caller needs the encryption key or an admitted certificate; in an unencrypted cluster it must be on this host.
+         * Each write is logged with its caller.
+         */
+        public Builder allowManagementWrites() {
+            config.allowManagementWrites = true;
             return this;
         }
 

@@ -1,17 +1,32 @@
 package dev.grapevine;
 
+import dev.grapevine.core.Address;
+import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.management.ManagementCodec;
+import dev.grapevine.management.ManagementException;
+import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.stack.Inspection;
 import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
+import dev.grapevine.stack.NodeSettings;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** Serves inspection requests from CLI tools, one at a time and off the event loop. */
+/**
+ * Serves the requests of tools, and those that members send on their behalf, off the event loop. Requests of one kind run one at a time.
+ * So a scan of the state delays no health check, and two members that ask each other cannot deadlock.
+ */
 final class InspectionHandler {
     private static final int MAX_MEMBERS = 20_000; // per response; about 5 MB
     private static final int MAX_QUEUED = 64;
@@ -21,24 +36,90 @@ final class InspectionHandler {
     private final Driver driver;
     private final KeyedExecutor executor;
     private final boolean allowed;
-    private final AtomicInteger queued = new AtomicInteger();
+    private final LocalManagement management;
+    private final boolean acceptsPlaintext;
+    private final AtomicInteger queuedOfTools = new AtomicInteger();
+    private final AtomicInteger queuedOfPeers = new AtomicInteger();
 
-    InspectionHandler(Grapevine node, Driver driver, KeyedExecutor executor, boolean allowed) {
+    InspectionHandler(
+            Grapevine node,
+            Driver driver,
+            KeyedExecutor executor,
+            LocalManagement management,
+            NodeSettings settings,
+            boolean allowed) {
         this.node = node;
         this.driver = driver;
         this.executor = executor;
+        this.management = management;
+        this.acceptsPlaintext = settings.transport().acceptsPlaintext(settings.keys() != null);
         this.allowed = allowed;
     }
 
-    /** Called on the event loop. Requests beyond the queue limit are dropped, and the client times out. */
-    void onRequest(InspectionRequested request) {
+    /** Called on the event loop. */
+    void onRequest(InspectionRequested event) {
+        byte[] request = event.request().management();
+        enqueue(queuedOfTools, "tool " + ManagementCodec.kindOf(request), () -> {
+            byte[] response = !allowed
+                    ? REJECTED
+                    : request.length == 0
+                            ? report(event.request().member()).encode()
+                            : respond(() -> {
+                                ManagementRequest<?> decoded =
+                                        ManagementCodec.decodeRequest(ManagementRequest.class, request);
+                                return management
+                                        .as(callerOf(event.from(), event.identity(), node.address(), acceptsPlaintext))
+                                        .ask(decoded);
+                            });
+            driver.post(new NodeCommand.RespondToInspection(event.stream(), response));
+        });
+    }
+
+    /** Called on the event loop. */
+    void onPeerRequest(RequestReceived request) {
+        if (request.payload().length > Inspection.MAX_REQUEST_BYTES) return;
+        enqueue(queuedOfPeers, "peer " + ManagementCodec.kindOf(request.payload()), () -> {
+            if (driver.machineNanos() >= request.deadlineNanos()) return;
+            byte[] response = respond(() -> {
+                if (!allowed) throw ManagementException.refused("has disabled inspection");
+                return management.servePeer(
+                        ManagementCodec.decodeRequest(PeerRequest.class, request.payload()),
+                        request.sender() + certificate(request.identity()));
+            });
+            driver.post(new RpcCommand.Respond(request, RpcStatus.OK, response));
+        });
+    }
+
+    /** Requests beyond the queue limit are dropped, and their senders time out. */
+    private void enqueue(AtomicInteger queued, String kind, Runnable task) {
         if (queued.get() >= MAX_QUEUED) return;
         queued.incrementAndGet();
-        executor.execute("inspections", () -> {
-            queued.decrementAndGet();
-            byte[] report = allowed ? report(request.member()).encode() : REJECTED;
-            driver.command(new NodeCommand.RespondToInspection(request.stream(), report));
+        executor.execute(kind, () -> {
+            try {
+                task.run();
+            } finally {
+                queued.decrementAndGet();
+            }
         });
+    }
+
+    private static byte[] respond(Supplier<Record> response) {
+        try {
+            return ManagementCodec.encodeResponse(response.get());
+        } catch (RuntimeException e) {
+            return ManagementCodec.encodeRejection(LocalManagement.rejectionFor(e));
+        }
+    }
+
+    static LocalManagement.Caller callerOf(
+            Address from, @Nullable PeerIdentity identity, Address own, boolean acceptsPlaintext) {
+        boolean isOwnHost = from.isLoopback() || from.withPort(own.port()).equals(own);
+        return new LocalManagement.Caller(
+                from + certificate(identity), !acceptsPlaintext || identity != null || isOwnHost);
+    }
+
+    private static String certificate(@Nullable PeerIdentity identity) {
+        return identity == null ? "" : " (certificate " + identity.subject() + " " + identity.alternativeNames() + ")";
     }
 
     private InspectionReport report(String memberName) {

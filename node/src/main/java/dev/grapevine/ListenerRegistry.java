@@ -124,6 +124,19 @@ final class ListenerRegistry implements NodeHealth.Check {
         };
     }
 
+    /** Returns the topics that have listeners. */
+    synchronized List<String> topics() {
+        return new ArrayList<>(byTopic.keySet());
+    }
+
+    synchronized List<SubscriberQueue> subscribersOf(String topic) {
+        return byTopic.getOrDefault(topic, List.of()).stream()
+                .map(Subscriber::queue)
+                .filter(SubscriberQueue.class::isInstance)
+                .map(SubscriberQueue.class::cast)
+                .toList();
+    }
+
     private synchronized boolean remove(String topic, Subscriber subscriber) {
         List<Subscriber> all = byTopic.get(topic);
         if (all == null || !all.remove(subscriber)) return false;

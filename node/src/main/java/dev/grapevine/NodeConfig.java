@@ -12,6 +12,7 @@ import dev.grapevine.wire.EncryptionKeys;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ final class NodeConfig {
     Duration coldStartTimeout = Duration.ofNanos(MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS);
     boolean partialView;
     boolean inspectable = true;
+    boolean allowManagementWrites;
     Address bind = Address.loopback(0);
 
     @Nullable
@@ -94,5 +96,11 @@ final class NodeConfig {
     ProtocolSettings protocolsFor(long environmentHeapBytes) {
         ProtocolSettings sized = protocols.forHeap(heapBytes > 0 ? heapBytes : environmentHeapBytes);
         return topicBufferBytes > 0 ? sized.withTopicBufferBytes(topicBufferBytes) : sized;
+    }
+
+    /** Parses keys that are separated by commas, the primary one first. */
+    static EncryptionKeys parseKeys(String text) {
+        return EncryptionKeys.ofAll(
+                Arrays.stream(text.split(",", -1)).map(NodeConfig::parseKey).toList());
     }
 }

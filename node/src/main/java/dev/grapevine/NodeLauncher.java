@@ -122,7 +122,7 @@ final class NodeLauncher {
                 store == null ? binding.epochMillis() : store.nextGeneration(binding.epochMillis()),
                 advertised,
                 config.tags,
-                config.keys,
+                KeyringFile.of(config) instanceof KeyringFile file ? file.load() : config.keys,
                 binding.entropy(),
                 membership,
                 new RumorSettings(periodNanos, config.fanout, config.gossipMode, false),

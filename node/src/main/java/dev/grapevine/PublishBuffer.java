@@ -5,6 +5,7 @@ import dev.grapevine.runtime.Driver;
 import dev.grapevine.topic.TopicCommand.Published;
 import dev.grapevine.topic.TopicMessage;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -240,6 +241,15 @@ final class PublishBuffer {
         waitingBytes -= batch.reservedBytes;
         if (outcome instanceof Throwable && topic.waitingBytes == 0) topic.nextSequence = batch.firstSequence;
         submitIfFirst(topic);
+    }
+
+    /** How far this node has got with publishing on a topic. */
+    record Progress(String topic, long published, long waitingBytes) {}
+
+    synchronized List<Progress> progress() {
+        return topics.values().stream()
+                .map(topic -> new Progress(topic.id.name(), topic.nextSequence - 1, topic.waitingBytes))
+                .toList();
     }
 
     // ---- idle topics

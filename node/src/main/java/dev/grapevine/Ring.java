@@ -139,6 +139,12 @@ public final class Ring {
         return token != 0 && isValid(now) ? OptionalLong.of(token) : OptionalLong.empty();
     }
 
+    /** Returns the share of all keys that this node owns now. */
+    double ownedShare() {
+        State now = state;
+        return isValid(now) ? (double) now.ring.owned().slots().size() / Slots.COUNT : 0;
+    }
+
     private boolean isValid(State now) {
         return !now.until.hasPassed(driver.machineNanos(), driver.epochMillis())
                 && !driver.closed().isDone();

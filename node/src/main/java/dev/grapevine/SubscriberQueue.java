@@ -105,6 +105,15 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
         return true;
     }
 
+    /** The messages that wait, and the age of the oldest that is unfinished. */
+    record Lag(long messages, long nanos, boolean isPaused) {}
+
+    synchronized Lag lag() {
+        return new Lag(queuedMessages - calls.get(),
+                queue.isEmpty() ? 0 : driver.machineNanos() - queue.element().atNanos(),
+                isPaused);
+    }
+
     private static long bytes(Delivered batch) {
         return BATCH_OVERHEAD_BYTES + batch.messages().bytes().length;
     }

@@ -15,10 +15,7 @@ import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Route;
-import dev.grapevine.agent.keyring.ClusterKeyring;
-import dev.grapevine.agent.keyring.LocalKeyring;
 import dev.grapevine.core.Address;
-import dev.grapevine.transport.EncryptionMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -50,7 +47,7 @@ public final class Agent implements AutoCloseable, AgentControl {
     private final Grapevine node;
     private final Settings initial;
     private final Supplier<Settings> loader;
-    private final ClusterKeyring keyring;
+
     private volatile Consumer<Settings> onReload = settings -> {};
     private final List<AutoCloseable> resources = new ArrayList<>(); // closed in this order
     private final CountDownLatch terminated = new CountDownLatch(1);
@@ -59,14 +56,10 @@ public final class Agent implements AutoCloseable, AgentControl {
     private volatile int dnsPort;
     private @Nullable LocalServices services;
 
-    private Agent(Grapevine node, LocalKeyring keys, Settings initial, Supplier<Settings> loader) {
+    private Agent(Grapevine node, Settings initial, Supplier<Settings> loader) {
         this.node = node;
         this.initial = initial;
         this.loader = loader;
-        boolean isEncrypted = !keys.keys().isEmpty()
-                && (initial.hasTls()
-                        || initial.getEnum("encryption-mode", EncryptionMode.class) == EncryptionMode.REQUIRE);
-        this.keyring = new ClusterKeyring(node, keys, isEncrypted);
     }
 
     /**
@@ -87,8 +80,8 @@ public final class Agent implements AutoCloseable, AgentControl {
         settings.getDuration("checks.min-deregister-after");
         if (http != null) tls(settings);
         Definitions.load(settings, settings.getBoolean("checks.scripts"));
-        LocalKeyring keys = new LocalKeyring(settings.keys(), settings.dataDirectory());
-        Agent agent = new Agent(NodeFactory.start(settings, keys), keys, settings, loader);
+
+        Agent agent = new Agent(NodeFactory.start(settings), settings, loader);
         try {
             agent.open(settings, http, dns, token.isEmpty() ? null : token, maxStale);
             return agent;
@@ -208,10 +201,9 @@ public final class Agent implements AutoCloseable, AgentControl {
     }
 
     @Override
-    public ClusterKeyring keyring() {
-        if (keyring.isEncrypted() && initial.getString("http.token").isEmpty())
+    public void checkKeyringAccess() {
+        if (!initial.keys().isEmpty() && initial.getString("http.token").isEmpty())
             throw new HttpException(403, "keyring operations need a token: set http.token on the agent");
-        return keyring;
     }
 
     private synchronized void apply(Settings settings) {

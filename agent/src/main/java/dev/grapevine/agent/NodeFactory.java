@@ -2,7 +2,7 @@ package dev.grapevine.agent;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.TlsOptions;
-import dev.grapevine.agent.keyring.LocalKeyring;
+import dev.grapevine.management.Key;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.runtime.HostName;
 import dev.grapevine.tls.PemTlsProvider;
@@ -12,18 +12,19 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the agent's cluster node from its settings. */
 final class NodeFactory {
     private NodeFactory() {}
 
-    static Grapevine start(Settings settings, LocalKeyring keys) {
+    static Grapevine start(Settings settings) {
         try {
             Grapevine.Builder builder = builder(settings);
-            if (!keys.keys().isEmpty())
-                builder.encryptionKey(keys.keys().getFirst().bytes());
-            return builder.start(keys::attach);
+            if (!settings.keys().isEmpty())
+                builder.encryptionKey(settings.keys().stream().map(Key::base64).collect(Collectors.joining(",")));
+            return builder.start();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(withSettingNames(e.getMessage()), e);
         } catch (UncheckedIOException e) {
@@ -66,6 +67,7 @@ final class NodeFactory {
         if (!settings.getString("suspicion-timeout").isEmpty())
             builder.suspicionTimeout(settings.getDuration("suspicion-timeout"));
         if (settings.getBoolean("allow-plaintext")) builder.allowPlaintext();
+        if (settings.getBoolean("allow-management-writes")) builder.allowManagementWrites();
         if (settings.hasTls()) builder.tls(tls(settings));
         Path directory = settings.dataDirectory();
         if (directory != null) builder.dataDirectory(directory);

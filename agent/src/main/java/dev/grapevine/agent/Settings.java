@@ -10,8 +10,8 @@ import com.typesafe.config.ConfigValueType;
 import dev.grapevine.agent.dns.DnsSettings;
 import dev.grapevine.agent.health.Registration;
 import dev.grapevine.agent.http.Json;
-import dev.grapevine.agent.keyring.Key;
 import dev.grapevine.internal.GoDuration;
+import dev.grapevine.management.Key;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +47,7 @@ public final class Settings {
             key = ""             # 32 bytes in Base64 or hex: grapevine keygen. Further keys, after commas, only decrypt
             encryption-mode = require # accept, prefer, require: the stages of switching encryption on, or of moving to TLS
             allow-plaintext = false # run without a key on an address other than loopback
+            allow-management-writes = false # let the CLI force members to leave, delete state, set quotas and rotate keys
             data-directory = ""  # empty to persist nothing
             tags {}              # attributes of this member that all others see
             tls {
@@ -255,7 +256,7 @@ public final class Settings {
     List<Key> keys() {
         return getString("key").isEmpty()
                 ? List.of()
-                : Arrays.stream(getString("key").split(",")).map(Key::parse).toList();
+                : Arrays.stream(getString("key").split(",")).map(Key::new).toList();
     }
 
     @Nullable

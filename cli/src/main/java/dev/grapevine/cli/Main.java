@@ -1,12 +1,18 @@
 package dev.grapevine.cli;
 
 import dev.grapevine.cli.agent.AgentCommand;
-import dev.grapevine.cli.agent.KeyringCommand;
 import dev.grapevine.cli.demo.DemoCommand;
 import dev.grapevine.cli.doctor.DoctorCommand;
+import dev.grapevine.cli.inspect.ForceLeaveCommand;
+import dev.grapevine.cli.inspect.HealthCommand;
 import dev.grapevine.cli.inspect.InspectCommand;
+import dev.grapevine.cli.inspect.KeyringCommand;
 import dev.grapevine.cli.inspect.MembersCommand;
+import dev.grapevine.cli.inspect.RingsCommand;
+import dev.grapevine.cli.inspect.ServicesCommand;
+import dev.grapevine.cli.inspect.StateCommand;
 import dev.grapevine.cli.inspect.TopCommand;
+import dev.grapevine.cli.inspect.TopicsCommand;
 import dev.grapevine.cli.inspect.WatchCommand;
 import dev.grapevine.cli.inspect.WhyCommand;
 import dev.grapevine.cli.output.Logging;
@@ -51,7 +57,13 @@ import picocli.CommandLine.ParameterException;
         subcommands = {
             AgentCommand.class,
             MembersCommand.class,
+            HealthCommand.class,
             WhyCommand.class,
+            RingsCommand.class,
+            StateCommand.class,
+            TopicsCommand.class,
+            ServicesCommand.class,
+            ForceLeaveCommand.class,
             TopCommand.class,
             WatchCommand.class,
             DoctorCommand.class,

@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import java.util.List;
 
 /** Decides which slots this node holds in one ring: {@link LeaseCoordination} with a quorum, else {@link PeerCoordination}. */
 sealed interface Coordination permits LeaseCoordination, PeerCoordination {
@@ -62,4 +63,8 @@ sealed interface Coordination permits LeaseCoordination, PeerCoordination {
 
     /** Returns why this node cannot own keys now; empty if it can. */
     String unavailableReason();
+
+    default RingView view(String ring) {
+        return new RingView(ring, 0, 0, List.of(), List.of());
+    }
 }

@@ -450,4 +450,14 @@ final class LeaseCoordination implements Coordination {
                     : "waiting for a lease";
         return Recovery.tooFew(configuration.leaseQuorum(), reachableVoters, missingVoters);
     }
+
+    @Override
+    public RingView view(String ring) {
+        return new RingView(
+                ring,
+                configuration.epoch(),
+                configuration.epoch() == 0 ? 0 : configuration.leaseQuorum(),
+                configuration.voters().stream().map(Process::name).toList(),
+                recovery.remaining());
+    }
 }

@@ -46,6 +46,10 @@ final class LocalRing {
         return name;
     }
 
+    RingView view() {
+        return coordination.view(name);
+    }
+
     void leave() {
         isLeaving = true;
         self = null;

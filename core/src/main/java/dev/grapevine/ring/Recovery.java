@@ -133,6 +133,15 @@ final class Recovery {
         departed.addAll(ids(process -> reported.contains(process.id())));
     }
 
+    /** Returns the members of the configuration that are not known to have stopped for good. */
+    List<String> remaining() {
+        return processes.stream()
+                .filter(process -> !departed.contains(process.id()))
+                .map(Process::name)
+                .distinct()
+                .toList();
+    }
+
     private List<Long> ids(Predicate<Process> filter) {
         return processes.stream().filter(filter).map(Process::id).toList();
     }
@@ -182,7 +191,7 @@ final class Recovery {
         if (missing.size() >= Configuration.majority(Configuration.seatsFor(expected))
                 || voters > 0 && presentVoters < Configuration.majority(voters))
             return "no quorum: these unreachable members may have one: " + RingMembers.list(missing)
-                    + "; if they are gone for good and the ring runs nowhere else, remove them with forceLeave";
+                    + "; if they are gone for good and the ring runs nowhere else, remove them with grapevine force-leave";
         return "";
     }
 

@@ -140,6 +140,11 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
         onSelfChanged();
     }
 
+    /** Returns the configurations of the open rings. */
+    public List<RingView> views() {
+        return rings.values().stream().map(LocalRing::view).toList();
+    }
+
     /** Notes that an operator has declared this member gone. Returns whether some ring counted on it. */
     public boolean onForceLeave(String member) {
         boolean isAwaited = false;

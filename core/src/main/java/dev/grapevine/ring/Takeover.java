@@ -83,7 +83,7 @@ final class Takeover {
                 : "no quorum: it may still run at "
                         + RingMembers.list(
                                 missing.stream().map(Address::toString).toList())
-                        + "; if those have stopped, delete their pods, or remove them with forceLeave";
+                        + "; if those have stopped, delete their pods, or remove them with grapevine force-leave";
     }
 
     /** Tries to replace the {@link #record}. Until the new voters update it, anybody may take over again. */

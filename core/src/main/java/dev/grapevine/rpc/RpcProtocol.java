@@ -40,6 +40,9 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     /** An outgoing request that awaits its response. */
     private record OutgoingRequest(long command, String member, Alarm<TimerTask> timeout) {}
 
+    /** The handler that every node has, through which members answer an operator together. */
+    public static final String MANAGEMENT_HANDLER = "grapevine/management";
+
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
     private static final long SWEEP_NANOS = 1_000_000_000;
     private static final int MAX_UNKNOWN_PEERS = 64;
@@ -213,7 +216,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             List<Effect<RpcMessage>> effects) {
 
         long deadlineNanos = context.nowNanos() + request.timeoutMillis() * 1_000_000L;
-        if (!handlers.contains(request.handler())) {
+        if (!handlers.contains(request.handler()) && !request.handler().equals(MANAGEMENT_HANDLER)) {
             if (channel == null) complete(request.id(), RpcStatus.NO_HANDLER, NO_BYTES, effects);
             else if (hasRoom(channel, NO_BYTES, 4 * capacityBytes)) // otherwise the caller does not read responses
             enqueue(

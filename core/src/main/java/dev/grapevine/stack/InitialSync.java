@@ -371,7 +371,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
 
         return 2L * context.liveMembers() > context.freshSnapshot().members().size()
                 ? null
-                : "most members failed before they responded; if they are gone for good, remove them with forceLeave";
+                : "most members failed before they responded; if they are gone for good, remove them with grapevine force-leave";
     }
 
     private TimedOut describe(Wait wait, ProtocolContext context) {

@@ -12,15 +12,28 @@ public sealed interface Inspection extends Encodable {
     /** The wire type of both request and response. */
     int TYPE = 21;
 
-    /** Requests a report on the named member, or on all members if the name is empty. */
-    record Request(String member) implements Inspection {
+    /** Maximum size of a management request. */
+    int MAX_REQUEST_BYTES = 256 << 10;
+
+    /**
+     * Requests an {@link InspectionReport} on the named member, or on all members if the name is empty.
+     *
+     * @param management if not empty, an encoded management request to answer instead
+     */
+    record Request(String member, byte[] management) implements Inspection {
+        public Request(String member) {
+            this(member, new byte[0]);
+        }
+
         @Override
         public Request visitFields(Fields f) {
-            return new Request(f.string(member, 0, Member.MAX_NAME_BYTES));
+            return new Request(
+                    f.string(member, 0, Member.MAX_NAME_BYTES),
+                    f.hasMore(management.length > 0) ? f.bytes(management, MAX_REQUEST_BYTES) : management);
         }
     }
 
-    /** An encoded {@link InspectionReport}; empty if the node rejects the request. */
+    /** An encoded {@link InspectionReport} or management response; empty if the node rejects the request. */
     record Response(byte[] report) implements Inspection {
         @Override
         public Response visitFields(Fields f) {

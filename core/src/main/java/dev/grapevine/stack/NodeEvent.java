@@ -1,8 +1,11 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.swim.KnownPeer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Events of a node besides {@link dev.grapevine.membership.MembershipEvent}. */
 public sealed interface NodeEvent extends Event {
@@ -12,9 +15,13 @@ public sealed interface NodeEvent extends Event {
     /**
      * An {@link Inspection} request arrived. {@link NodeCommand.RespondToInspection} responds to it.
      *
-     * @param member the member to report on; empty for all
+     * @param identity of the client; null without TLS
      */
-    record InspectionRequested(long stream, String member) implements NodeEvent {}
+    record InspectionRequested(
+            long stream,
+            Inspection.Request request,
+            Address from,
+            @Nullable PeerIdentity identity) implements NodeEvent {}
 
     /**
      * The peers to persist for the next start. Published when they change, at an interval that grows to about

@@ -22,6 +22,7 @@ import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryMessage;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.ring.RingProtocol;
+import dev.grapevine.ring.RingView;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.state.StateCommand;
@@ -45,6 +46,7 @@ import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.transport.engine.TransportHost;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
@@ -376,9 +378,13 @@ public final class NodeMachine implements Machine {
                     toMembership(new Membership.Input.Received(
                             new Route(from.replyTo(), from.exchange(), from.isTcp()), message));
                 case Diagnosis message -> diagnoses.onMessage(message, from, context.epochMillis());
-                case Inspection.Request(String member) -> {
+                case Inspection.Request request -> {
                     if (from.exchange() != 0)
-                        context.publish(new NodeEvent.InspectionRequested(from.exchange(), member));
+                        context.publish(new NodeEvent.InspectionRequested(
+                                from.exchange(),
+                                request,
+                                from.replyTo(),
+                                from.peer() == null ? null : from.peer().identity()));
                 }
                 case Encodable message
                 when transport.claimsOtherAddress(from) -> transport.reject(from); // until membership says who is there
@@ -730,5 +736,15 @@ public final class NodeMachine implements Machine {
     /** Returns the settings that this node was created with. */
     public NodeSettings settings() {
         return settings;
+    }
+
+    /** Returns what this node knows about each ring that it has opened. */
+    public List<RingView> ringViews() {
+        return protocols.get(RingProtocol.class).views();
+    }
+
+    /** Returns the installed keys; null without a shared key. */
+    public @Nullable EncryptionKeys keys() {
+        return transport.keys();
     }
 }

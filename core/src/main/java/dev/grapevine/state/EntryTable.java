@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -125,6 +126,11 @@ final class EntryTable {
         partitions.forEach(partition -> {
             if (namespaces.test(partition.namespace)) partition.forEachEntry(action);
         });
+    }
+
+    /** Visits a key with an empty name for each partition. */
+    void forEachPartition(Consumer<StateKey> action) {
+        partitions.forEach(partition -> action.accept(new StateKey(partition.owner, partition.namespace, "")));
     }
 
     /** Returns what {@link #addBytes} has summed for the partition of this key. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Builds the namespace of a collection in {@link StateKey}: its name prefixed with a letter for its type, so that types
@@ -99,6 +100,11 @@ public final class Namespaces {
      */
     public static void forEachEntry(StateStore store, String namespace, BiConsumer<StateKey, Entry> action) {
         store.visible.table.forEachInPartitionOf(StateKey.shared(namespace, ""), action);
+    }
+
+    /** Visits a key with an empty name for each collection and each node's state, with the consistency of {@link #forEachEntry}. */
+    public static void forEachCollection(StateStore store, Consumer<StateKey> action) {
+        store.visible.table.forEachPartition(action);
     }
 
     /** Returns a sorted copy of a node's state, including tombstones, with the consistency of {@link #forEachEntry}. */

@@ -67,6 +67,21 @@ public final class Quotas {
         return limit.hasOverflowed();
     }
 
+    /** Returns the size of a key's collection. */
+    public long collectionBytes(StateKey key) {
+        return usage.collectionBytes(key);
+    }
+
+    /** Returns the quota that was set for a key's collection; 0 for none. */
+    public long quotaBytes(StateKey key) {
+        return configured.getOrDefault(key.namespace(), 0L);
+    }
+
+    /** Returns the size up to which a key's collection may grow now. */
+    public long maxBytes(StateKey key) {
+        return Math.max(0, usage.collectionBytes(key) + room(key, Long.MAX_VALUE));
+    }
+
     private long freeBytes(boolean isControl) {
         return limit.lowest().bytes(isControl) - usage.totalBytes(isControl);
     }

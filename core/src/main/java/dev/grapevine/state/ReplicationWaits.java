@@ -221,7 +221,7 @@ final class ReplicationWaits {
         missing.addAll(context.members.unreachable());
         return new TimedOut(
                 reason + ", and only " + names.size() + " are live; failed members may be in another partition, and"
-                        + " count until the seed provider drops them, or they are reaped or removed with forceLeave",
+                        + " count until the seed provider drops them, or they are reaped or removed with grapevine force-leave",
                 missing);
     }
 }

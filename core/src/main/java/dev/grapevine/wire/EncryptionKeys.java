@@ -39,6 +39,14 @@ public final class EncryptionKeys {
         return new EncryptionKeys(List.of(keyOf(key)));
     }
 
+    /** Returns a keyring with these keys, of which the first is the primary one. */
+    public static EncryptionKeys ofAll(List<byte[]> keys) {
+        if (keys.size() > MAX_KEYS)
+            throw new IllegalArgumentException("a keyring holds at most " + MAX_KEYS + " keys: remove one");
+        return new EncryptionKeys(
+                keys.stream().map(EncryptionKeys::keyOf).distinct().toList());
+    }
+
     /** Returns the key in this text, which is Base64 or hexadecimal; empty unless it is a key of {@link #KEY_BYTES}. */
     public static Optional<byte[]> parse(String text) {
         String stripped = text.strip();
@@ -87,6 +95,11 @@ public final class EncryptionKeys {
     /** Returns the number of keys, {@code 1..MAX_KEYS}. */
     public int size() {
         return keys.size();
+    }
+
+    /** Returns copies of the keys, the primary one first. */
+    public List<byte[]> encoded() {
+        return keys.stream().map(key -> key.secret().getEncoded()).toList();
     }
 
     /** Returns the wire ids of the keys, {@code 0..255}, primary first. Ids are not secret. */

@@ -122,6 +122,11 @@ public final class Envelope {
         keys = change.apply(keys);
     }
 
+    /** Returns the installed keys; null for plaintext. */
+    public @Nullable EncryptionKeys keys() {
+        return keys;
+    }
+
     /** Returns the key ids, primary first; empty for plaintext. */
     public List<Integer> keyIds() {
         return keys == null ? List.of() : keys.ids();

@@ -2,11 +2,9 @@ package dev.grapevine.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
-import dev.grapevine.agent.http.Json;
-import dev.grapevine.agent.keyring.Key;
 import dev.grapevine.cli.Main;
+import dev.grapevine.management.Key;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -24,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 class KeyRotationIT {
-    private static final Key OLD = Key.parse("01".repeat(32));
-    private static final Key NEW = Key.parse("02".repeat(32));
+    private static final Key OLD = new Key("01".repeat(32));
+    private static final Key NEW = new Key("02".repeat(32));
 
     @RegisterExtension
     final TestAgents agents = new TestAgents();
@@ -37,7 +35,7 @@ class KeyRotationIT {
 
     @BeforeEach
     void writeKey() throws IOException {
-        Files.writeString(directory.resolve("token"), TestAgents.TOKEN);
+        Files.writeString(directory.resolve("keys"), OLD.base64() + "\n" + NEW.base64());
         newFile = Files.writeString(directory.resolve("new.key"), NEW.base64() + "\n")
                 .toString();
     }
@@ -48,6 +46,8 @@ class KeyRotationIT {
                 Map.of(
                         "key",
                         keys,
+                        "allow-management-writes",
+                        true,
                         "http.token",
                         TestAgents.TOKEN,
                         "data-directory",
@@ -57,8 +57,8 @@ class KeyRotationIT {
     private String keyring(int exitCode, Agent agent, String... arguments) {
         List<String> line = new ArrayList<>(List.of("keyring"));
         line.addAll(List.of(arguments));
-        line.add("--http=" + agent.httpAddress());
-        line.add("--token-file=" + directory.resolve("token"));
+        line.add("--addr=" + agent.node().address());
+        line.add("--key-file=" + directory.resolve("keys"));
         StringWriter text = new StringWriter();
         PrintWriter writer = new PrintWriter(text, true);
         assertThat(Main.run(writer, writer, line.toArray(String[]::new)))
@@ -116,14 +116,15 @@ class KeyRotationIT {
                 .start()) {
             a.node().awaitMembers(2);
             assertThat(keyring(1, a, "use", newFile))
-                    .contains("nothing was changed", application.name() + " (is not an agent", "--force");
+                    .contains("nothing was changed", "writes are off on " + application.name(), "--force");
             keyring(0, a, "use", newFile, "--force");
         }
     }
 
     @Test
-    void keysAreNotHandledWithoutProtection() {
-        assertThat(keyring(1, agents.startReady("a", Map.of("key", OLD.base64())), "list"))
+    void keysAreNotHandledWithoutProtection() throws Exception {
+        assertThat(agents.get(agents.startReady("a", Map.of("key", OLD.base64())), "/v1/operator/keyring")
+                        .body())
                 .contains("http.token");
         Agent lenient = agents.start("b", Map.of("key", OLD.base64(), "encryption-mode", "prefer"));
         assertThat(keyring(1, lenient, "list")).contains("encryption-mode = require");
@@ -139,11 +140,15 @@ class KeyRotationIT {
                 .contains(OLD.base64(), NEW.fingerprint())
                 .doesNotContain(NEW.base64());
 
-        var method = a.node().rpc().method("grapevine/keyring", Codec.BYTES, Codec.BYTES);
-        byte[] list = Json.write(Map.of("operation", "LIST", "key", ""));
-        assertThat(method.request("b", list, TestAgents.TIMEOUT).join().value())
-                .asString()
-                .contains(OLD.fingerprint())
-                .doesNotContain(OLD.base64(), NEW.base64());
+        assertThat(keyring(0, a, "list", "--json")).contains(OLD.fingerprint(), NEW.fingerprint());
+    }
+
+    @Test
+    void theKeyThatTheToolConnectsWithIsNotRemovedUnderIt() throws IOException {
+        Agent a = start("a", NEW.base64() + "," + OLD.base64());
+        Files.writeString(directory.resolve("keys"), OLD.base64());
+        assertThat(keyring(2, a, "remove", OLD.fingerprint())).contains("give the new one with --key-file");
+        assertThat(keyring(2, a, "remove", "00000000")).contains("no member has the key");
+        assertThat(a.node().keyring().keys()).hasSize(2);
     }
 }

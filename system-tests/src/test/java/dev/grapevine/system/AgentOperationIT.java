@@ -31,8 +31,8 @@ class AgentOperationIT {
 
     @Test
     void consulsCliRotatesKeysReloadsAndStopsTheAgent() throws Exception {
-        Path config = Files.writeString(
-                directory.resolve("agent.conf"), "log.format = json\nprofile = local\nhttp.token = secret");
+        String common = "http.token = secret\nallow-management-writes = true\n";
+        Path config = Files.writeString(directory.resolve("agent.conf"), common + "log.format = json\nprofile = local");
         Path keys = Files.writeString(directory.resolve("keys"), OLD_KEY + "\n" + NEW_KEY + "\n");
         try (AgentProcess agent =
                 new AgentProcess(Distribution.process(), "a", List.of("--config=" + config, "--key-file=" + keys))) {
@@ -42,10 +42,11 @@ class AgentOperationIT {
             consul(address, "keyring", "-remove=" + OLD_KEY);
             assertThat(consul(address, "keyring", "-list")).doesNotContain(OLD_KEY);
             consul(address, "keyring", "-install=" + OLD_KEY);
-            agent.process.awaitOutput("^\\{\"time\":\"[^\"]+Z\",\"level\":\"INFO\".*installed the key");
+            agent.process.awaitOutput(
+                    "^\\{\"time\":\"[^\"]+Z\",\"level\":\"INFO\".*HTTP client 127.0.0.1 ordered: install the key");
             assertThat(agent.process.output()).doesNotContain(OLD_KEY, NEW_KEY);
 
-            Files.writeString(config, "profile = wan\nservices = [{Name = web}]\nhttp.token = secret");
+            Files.writeString(config, common + "profile = wan\nservices = [{Name = web}]");
             consul(address, "reload");
             agent.process.awaitOutput("^\\S+Z INFO .*restart the agent to change profile$");
             assertThat(agent.get("/v1/agent/services?token=secret")).contains("web");

@@ -107,7 +107,7 @@ class RingRecoveryTest {
         assertThat(monitor.ring(3).unavailableReason())
                 .contains(
                         "ring leader is unavailable: no quorum: these unreachable members may have one: node-1, node-2;"
-                                + " if they are gone for good and the ring runs nowhere else, remove them with forceLeave");
+                                + " if they are gone for good and the ring runs nowhere else, remove them with grapevine force-leave");
         assertThat(cluster.node(4).member("node-2").orElseThrow().status()).isEqualTo(Status.FAILED);
         cluster.node(4).forceLeave("node-1").join();
         cluster.node(4).forceLeave("node-2").join();

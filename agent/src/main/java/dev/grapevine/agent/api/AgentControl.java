@@ -1,6 +1,5 @@
 package dev.grapevine.agent.api;
 
-import dev.grapevine.agent.keyring.ClusterKeyring;
 import java.util.List;
 
 /** What the HTTP API may do to the agent as a whole. */
@@ -17,7 +16,7 @@ public interface AgentControl {
     void close();
 
     /** @throws dev.grapevine.agent.http.HttpException if the HTTP API has no token */
-    ClusterKeyring keyring();
+    void checkKeyringAccess();
 
     /** Returns the address and port of the DNS server; empty if there is none. */
     String dnsAddress();

@@ -5,8 +5,13 @@ import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.agent.keyring.ClusterKeyring;
-import dev.grapevine.agent.keyring.Key;
+import dev.grapevine.management.Key;
+import dev.grapevine.management.KeysReport;
+import dev.grapevine.management.Management;
+import dev.grapevine.management.ManagementException;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.ManagementRequest.Mode;
+import dev.grapevine.management.WriteReport;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.List;
@@ -60,29 +65,63 @@ final class OperatorEndpoints {
     }
 
     Response keyring(Request request) throws IOException {
-        ClusterKeyring keyring = control.keyring();
-        boolean force = request.flag("force");
-        ClusterKeyring.Report report = switch (request.method()) {
-            case "GET" -> keyring.list();
-            case "POST" -> keyring.install(parse(key(request)), force);
-            case "PUT" -> keyring.use(fingerprint(key(request)), force);
-            case "DELETE" -> keyring.remove(fingerprint(key(request)), force);
+        control.checkKeyringAccess();
+        Management management = catalog.node().management("the HTTP client " + request.remoteAddress());
+        try {
+            if (!request.method().equals("GET")) check(management.ask(step(request)));
+            // "consul keyring -list" shows the keys themselves.
+            boolean reveals = request.method().equals("GET") && request.isLocal() && !request.flag("fingerprints");
+            return Consul.json(List.of(pool(management.ask(new ManagementRequest.Keys()), reveals)));
+        } catch (ManagementException e) {
+            throw new HttpException(409, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static ManagementRequest.Write step(Request request) throws IOException {
+        Mode mode = request.flag("force") ? Mode.FORCE : Mode.IF_SAFE;
+        return switch (request.method()) {
+            case "POST" -> new ManagementRequest.InstallKey(parse(key(request)), mode);
+            case "PUT" -> new ManagementRequest.UseKey(fingerprint(key(request)), mode);
+            case "DELETE" -> new ManagementRequest.RemoveKey(fingerprint(key(request)), mode);
             default -> throw new HttpException(405, "method not allowed: use GET, POST, PUT or DELETE");
         };
+    }
+
+    private static void check(WriteReport report) {
+        if (!report.applied())
+            throw new HttpException(
+                    500,
+                    "nothing was changed: " + String.join("; ", report.risks())
+                            + ". To go on regardless, use ?force or grapevine keyring with --force");
+        if (!report.failures().isEmpty()) throw new HttpException(500, String.join("; ", report.failures()));
+    }
+
+    private Pool pool(KeysReport report, boolean reveals) {
+        Map<String, String> revealed = new TreeMap<>();
+        if (reveals)
+            catalog.node().keyring().keys().stream()
+                    .map(Key::of)
+                    .forEach(key -> revealed.put(key.fingerprint(), key.base64()));
         Map<String, Integer> installed = new TreeMap<>();
         Map<String, Integer> primary = new TreeMap<>();
-        // "consul keyring -list" shows the keys themselves.
-        boolean reveals = request.method().equals("GET") && request.isLocal() && !request.flag("fingerprints");
-        for (List<String> fingerprints : report.keys().values()) {
-            List<String> keys =
-                    reveals ? fingerprints.stream().map(keyring::reveal).toList() : fingerprints;
+        Map<String, String> messages = new TreeMap<>(report.unreachable());
+        for (KeysReport.MemberKeys member : report.members()) {
+            List<String> keys = member.keys().stream()
+                    .map(key -> revealed.getOrDefault(key, key))
+                    .toList();
             for (String key : keys) installed.merge(key, 1, Integer::sum);
             primary.merge(keys.getFirst(), 1, Integer::sum);
+            if (!member.persistent())
+                messages.put(member.member(), "has no data-directory, and restarts with its configured keys");
         }
-        Map<String, String> messages = new TreeMap<>(report.warnings());
-        messages.putAll(report.errors());
-        int members = report.keys().size() + report.errors().size();
-        return Consul.json(List.of(new Pool(false, catalog.datacenter(), "", messages, installed, primary, members)));
+        return new Pool(
+                false,
+                catalog.datacenter(),
+                "",
+                messages,
+                installed,
+                primary,
+                report.members().size() + report.unreachable().size());
     }
 
     private static String key(Request request) throws IOException {
@@ -95,7 +134,7 @@ final class OperatorEndpoints {
 
     private static Key parse(String key) {
         try {
-            return Key.parse(key);
+            return new Key(key);
         } catch (IllegalArgumentException e) {
             throw new HttpException(400, String.valueOf(e.getMessage()));
         }

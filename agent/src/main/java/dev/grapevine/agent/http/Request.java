@@ -46,6 +46,11 @@ public final class Request {
         return context.req().getMethod();
     }
 
+    /** Returns the client's IP address. */
+    public String remoteAddress() {
+        return context.req().getRemoteAddr();
+    }
+
     /** Returns whether the client has connected from a loopback address. */
     public boolean isLocal() {
         return ServletContextRequest.getServletContextRequest(context.req())

@@ -60,7 +60,8 @@ final class PeerFindings {
                     "peer",
                     "member-failed",
                     "declared failed" + (answers ? ", although " + peer.address() + " answers" : ""),
-                    "See 'grapevine why " + peer.name() + "'; if it is gone for good, remove it with forceLeave"));
+                    "See 'grapevine why " + peer.name()
+                            + "'; if it is gone for good, remove it with 'grapevine force-leave " + peer.name() + "'"));
         if (!answers && path.tcp() == Reachability.BLOCKED) {
             String relayed = peer.relay().isEmpty() ? "" : "; " + peer.relay() + " relays the traffic";
             return List.of(PathFindings.unreachable(

@@ -69,7 +69,7 @@ public final class InspectRedisCommand implements Callable<Integer> {
     @Option(names = "--cert", paramLabel = "FILE", description = "The client certificate, in PEM format.")
     private @Nullable Path certificate;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "The private key of --cert, in PEM format.")
+    @Option(names = "--key", paramLabel = "KEY", description = "A file with the private key of --cert, in PEM format.")
     private @Nullable Path key;
 
     @Option(names = "--sni", paramLabel = "NAME", description = "The name in the node's certificate (default: HOST).")

@@ -2,7 +2,6 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.core.Effects;
 import dev.grapevine.stack.Inspection;
-import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.transport.engine.FrameDecoder;
 import dev.grapevine.transport.engine.Refusal;
 import dev.grapevine.transport.engine.StreamSession;
@@ -32,13 +31,13 @@ final class InspectionClient {
      * Prepares a request.
      *
      * @param keys null for a plaintext cluster
-     * @param member the member to report on; empty for all
+     *
      */
-    InspectionClient(String cluster, @Nullable EncryptionKeys keys, boolean isInsideTls, String member) {
+    InspectionClient(String cluster, @Nullable EncryptionKeys keys, boolean isInsideTls, Inspection.Request request) {
         Envelope envelope =
                 new Envelope(cluster, isInsideTls ? null : keys, ProcessSecret.generate(new SecureRandom()));
         cipher = isInsideTls ? StreamSession.insideTls(envelope, 1, "") : new StreamSession(envelope, 1, 0);
-        request = new TypedMessage(Inspection.TYPE, new Inspection.Request(member));
+        this.request = new TypedMessage(Inspection.TYPE, request);
     }
 
     /** Returns the bytes to send next, usually none. Call it first, and after each {@link #received}. */
@@ -59,13 +58,12 @@ final class InspectionClient {
     /**
      * Consumes bytes from the node.
      *
-     * @return the report, or null while it is incomplete
+     * @return the response, or null while it is incomplete
      * @throws dev.grapevine.wire.MalformedPacketException if the peer has another key or cluster name, or is not a
      *     Grapevine node
      * @throws IllegalStateException if the node has disabled inspection
      */
-    @Nullable
-    InspectionReport received(ByteBuffer chunk, String node) throws IOException {
+    byte @Nullable [] received(ByteBuffer chunk, String node) throws IOException {
         for (ByteBuffer packet; (packet = frames.next(chunk)) != null; ) {
             Refusal refusal = Refusal.in(packet);
             if (refusal == Refusal.TLS_REQUIRED)
@@ -81,8 +79,12 @@ final class InspectionClient {
             });
             if (reports.isEmpty()) continue;
             if (reports.getFirst().length == 0) throw new IllegalStateException("inspection is disabled on this node");
-            return InspectionReport.decode(reports.getFirst());
+            return reports.getFirst();
         }
         return null;
+    }
+
+    boolean hasSentRequest() {
+        return requestSent;
     }
 }

@@ -1,40 +1,35 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.stack.InspectionReport;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.WhyReport;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code grapevine why}. */
 @Command(
         name = "why",
         description = "Show the evidence for a member's status: who reported it alive, suspect or failed, and why.",
-        mixinStandardHelpOptions = true,
-        footer = "  grapevine why orders-2 --addr 10.0.0.5:7946")
-public final class WhyCommand implements Callable<Integer> {
+        footer = {"  grapevine why orders-2 --addr 10.0.0.5:7946"})
+public final class WhyCommand extends ManagementCommand {
+
     @Parameters(paramLabel = "MEMBER", description = "The member's name.")
     private String member = "";
 
-    @Mixin
-    private TargetNode target = new TargetNode();
-
-    @Mixin
-    private Output output = new Output();
-
     @Override
     public Integer call() throws IOException {
-        InspectionReport report = target.fetchReport(member, output);
-        if (report.members().size() != 1)
-            throw output.usageError(
-                    report.node() + " knows no member '" + member + "': 'grapevine members' lists them");
-        InspectionReport.MemberInfo known = report.members().getFirst();
-        Page page = new Page(
-                known.name() + " at " + known.address() + " is " + known.status() + ", according to " + report.node());
-        known.why().forEach(page::text);
-        return output.show(report, page, true);
+        WhyReport report = ask(new ManagementRequest.Why(member));
+        Page page = new Page(member + " at " + report.member().address() + " is "
+                + report.member().status() + ", according to " + report.witness());
+        report.evidence().forEach(item -> page.text(item.message()));
+        report.views()
+                .forEach((status, members) -> page.text("It is " + status + " on "
+                        + (status.equals(report.member().status())
+                                ? Numbers.count(members.size(), "member")
+                                : String.join(", ", members))
+                        + "."));
+        return output.show(report, addUnreachable(page, report.unreachable()), true);
     }
 }

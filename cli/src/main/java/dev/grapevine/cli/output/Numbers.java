@@ -99,13 +99,36 @@ public final class Numbers {
     }
 
     /** Parses a size in bytes: {@code 128B}, {@code 10KB} or {@code 1MiB}. */
-    public static final class SizeConverter implements ITypeConverter<Integer> {
-        private static final Map<String, Long> UNITS =
-                Map.of("", 1L, "b", 1L, "kb", 1_000L, "kib", 1L << 10, "mb", 1_000_000L, "mib", 1L << 20);
+    public static final class LongSizeConverter implements ITypeConverter<Long> {
+        private static final Map<String, Long> UNITS = Map.of(
+                "",
+                1L,
+                "b",
+                1L,
+                "kb",
+                1_000L,
+                "kib",
+                1L << 10,
+                "mb",
+                1_000_000L,
+                "mib",
+                1L << 20,
+                "gb",
+                1_000_000_000L,
+                "gib",
+                1L << 30);
 
         @Override
+        public Long convert(String text) {
+            return parseWithUnit(text, UNITS, "a size such as 128B, 10KB or 1MB");
+        }
+    }
+
+    /** Like {@link LongSizeConverter}, for sizes below 2 GiB. */
+    public static final class SizeConverter implements ITypeConverter<Integer> {
+        @Override
         public Integer convert(String text) {
-            return (int) Math.min(Integer.MAX_VALUE, parseWithUnit(text, UNITS, "a size such as 128B, 10KB or 1MB"));
+            return (int) Math.min(Integer.MAX_VALUE, new LongSizeConverter().convert(text));
         }
     }
 

@@ -579,4 +579,9 @@ public final class Transport {
                 if (!context.isLiveMember(peer) || !channels.send(peer, unsent)) failedPeers.add(peer);
         }
     }
+
+    /** Returns the installed keys; null without a shared key. */
+    public @Nullable EncryptionKeys keys() {
+        return context.keyedEnvelope().keys();
+    }
 }

@@ -97,8 +97,9 @@ class GrapevineAutoConfiguration {
     static class Actuator {
         @Bean
         @ConditionalOnAvailableEndpoint
-        GrapevineEndpoint grapevineEndpoint(Grapevine node) {
-            return new GrapevineEndpoint(node);
+        GrapevineEndpoint grapevineEndpoint(Grapevine node, Environment environment) {
+            return new GrapevineEndpoint(
+                    node, environment.getProperty(GrapevineEndpoint.SHOW_ENTRIES, Boolean.class, false));
         }
     }
 

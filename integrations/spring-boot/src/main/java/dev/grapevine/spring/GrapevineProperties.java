@@ -54,6 +54,7 @@ import org.springframework.util.unit.DataSize;
  * @param topicBufferBytes memory for topic messages that are retained for retransmission, at least 2MB
  * @param stateBytesPerSecond bandwidth limit of state replication, at least 1KB; none by default
  * @param disableInspection whether to reject the requests of tools such as "grapevine members"
+ * @param allowManagementWrites whether the CLI may force members to leave, delete state, set quotas and rotate keys
  * @param record directory in which to record the node's inputs for "grapevine replay"
  * @param recordMaxBytes size limit of the recording, at least 1MB; defaults to 64MB
  * @param joinInTests whether the node uses its seeds and bind address in Spring Boot tests too
@@ -93,6 +94,7 @@ public record GrapevineProperties(
         @Nullable DataSize topicBufferBytes,
         @Nullable DataSize stateBytesPerSecond,
         boolean disableInspection,
+        boolean allowManagementWrites,
         @Nullable Path record,
         @Nullable DataSize recordMaxBytes,
         boolean joinInTests) {

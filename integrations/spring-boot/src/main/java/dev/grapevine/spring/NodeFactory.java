@@ -102,6 +102,7 @@ final class NodeFactory {
         set("encryption-mode", properties.encryptionMode(), builder::encryptionMode);
         if (properties.allowPlaintext()) builder.allowPlaintext();
         if (properties.disableInspection()) builder.disableInspection();
+        if (properties.allowManagementWrites()) builder.allowManagementWrites();
     }
 
     private void setStorage(Grapevine.Builder builder) {

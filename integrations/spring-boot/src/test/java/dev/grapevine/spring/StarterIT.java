@@ -7,6 +7,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Service;
 import dev.grapevine.ServiceRegistry;
+import dev.grapevine.management.WhyReport;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -44,7 +45,7 @@ class StarterIT {
                     assertThat(context.getBean(GrapevineEndpoint.class)
                                     .members()
                                     .members())
-                            .extracting(GrapevineEndpoint.MemberInfo::status)
+                            .extracting(WhyReport.MemberInfo::status)
                             .containsExactly("alive");
                 });
         assertThat(closed[0].isClosed()).isTrue();

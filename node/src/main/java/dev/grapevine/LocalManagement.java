@@ -1,0 +1,194 @@
+package dev.grapevine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.management.Management;
+import dev.grapevine.management.ManagementException;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.ManagementRequest.Mode;
+import dev.grapevine.management.ManagementRequest.Selection;
+import dev.grapevine.management.Paging;
+import dev.grapevine.management.WriteReport;
+import dev.grapevine.stack.NodeMachine;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers operators, and the members that ask on their behalf. Every write passes here to be authorized and logged. */
+final class LocalManagement {
+    private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
+
+    /**
+     * Who has sent a request.
+     *
+     * @param isTrusted false if it may be anybody on the network
+     */
+    record Caller(String description, boolean isTrusted) {}
+
+    private final Grapevine node;
+    private final boolean allowsWrites;
+    private final MemberReports members;
+    private final RingReports rings;
+    private final MemberRemoval removal;
+    private final StateReports state;
+    private final StateRepairs repairs;
+    private final TopicReports topics;
+    private final LocalKeyring ownKeys;
+    private final ClusterKeyring keys;
+
+    LocalManagement(
+            Grapevine node,
+            NodeMachine machine,
+            Replica replica,
+            RingRegistry openRings,
+            PublishBuffer published,
+            NodeConfig config) {
+        this.node = node;
+        allowsWrites = config.allowManagementWrites;
+        PeerClient peers = new PeerClient(node, replica.driver(), this::answer);
+        members = new MemberReports(node, peers);
+        rings = new RingReports(node, openRings, () -> replica.driver().read(machine::ringViews), peers);
+        removal = new MemberRemoval(node, rings, peers);
+        state = new StateReports(node, replica);
+        repairs = new StateRepairs(node, replica, state, peers);
+        topics = new TopicReports(node, replica.listeners(), published, peers);
+        ownKeys = new LocalKeyring(node, machine.settings(), KeyringFile.of(config));
+        keys = new ClusterKeyring(ownKeys, peers);
+    }
+
+    /** Returns the rejection that tells an operator of this failure. */
+    static ManagementException rejectionFor(Throwable failure) {
+        return switch (failure) {
+            case ManagementException rejection -> rejection;
+            case CompletionException wrapper -> rejectionFor(Objects.requireNonNull(wrapper.getCause()));
+            case IllegalArgumentException invalid -> ManagementException.invalid(String.valueOf(invalid.getMessage()));
+            default -> ManagementException.refused(Objects.toString(failure.getMessage(), failure.toString()));
+        };
+    }
+
+    /** Returns a view whose requests are those of this caller. */
+    Management as(Caller caller) {
+        return new Management() {
+            @Override
+            @SuppressWarnings("unchecked") // a response has the type that its request declares
+            public <R extends Record> R ask(ManagementRequest<R> request) {
+                try {
+                    return (R) serve(request, caller);
+                } catch (RuntimeException e) {
+                    ManagementException rejection = rejectionFor(e);
+                    if (request instanceof ManagementRequest.Write)
+                        audit(
+                                caller.description,
+                                "was refused " + request.getClass().getSimpleName() + ": " + rejection.getMessage());
+                    throw rejection;
+                }
+            }
+        };
+    }
+
+    private Record serve(ManagementRequest<?> request, Caller caller) {
+        return switch (request) {
+            case ManagementRequest.Health(boolean all) -> members.health(all);
+            case ManagementRequest.Why(String member) -> members.why(member);
+            case ManagementRequest.Rings(String ring, String key) -> rings.report(ring, key);
+            case ManagementRequest.State(String prefix, Paging paging) -> state.collections(prefix, paging);
+            case ManagementRequest.Entries(Selection selection, Paging paging) -> state.entries(selection, paging);
+            case ManagementRequest.Topics(String topic, Paging paging) -> topics.report(topic, paging);
+            case ManagementRequest.Services(String service, Paging paging) ->
+                ServiceReports.report(node, service, paging);
+            case ManagementRequest.Keys() -> keys.list();
+            case ManagementRequest.Write write -> write(write, caller);
+        };
+    }
+
+    private WriteReport write(ManagementRequest.Write write, Caller caller) {
+        checkWritable();
+        if (!caller.isTrusted)
+            throw ManagementException.refused(node.name()
+                    + " accepts plaintext, so it takes writes only from its own host: run the command there, with --addr "
+                    + (node.address().isWildcard() ? Address.loopback(node.port()) : node.address()));
+        WritePlan plan = plan(write);
+        boolean isSafe = plan.risks().isEmpty();
+        boolean applies = write.mode() == Mode.FORCE || write.mode() == Mode.IF_SAFE && isSafe;
+        if (write.mode() != Mode.DRY_RUN)
+            audit(
+                    caller.description,
+                    (isSafe ? "ordered: " : applies ? "forced: " : "was refused: ")
+                            + plan.description()
+                            + (isSafe ? "" : "; risks: " + String.join("; ", plan.risks())));
+        List<String> failures = applies
+                ? plan.action().apply(new PeerRequest.Audit(caller.description, plan.description()))
+                : List.of();
+        for (String failure : failures) audit(caller.description, "was told: " + failure);
+        return new WriteReport(node.name(), plan.description(), plan.risks(), applies, failures);
+    }
+
+    private WritePlan plan(ManagementRequest.Write write) {
+        return switch (write) {
+            case ManagementRequest.ForceLeave leave -> removal.plan(leave.members());
+            case ManagementRequest.Delete delete -> repairs.planDelete(delete.selection());
+            case ManagementRequest.SetQuota quota -> repairs.planQuota(quota.collection(), quota.bytes());
+            case ManagementRequest.InstallKey install -> keys.planInstall(install.key());
+            case ManagementRequest.UseKey use -> keys.planUse(use.fingerprint());
+            case ManagementRequest.RemoveKey remove -> keys.planRemove(remove.fingerprint());
+        };
+    }
+
+    /** Answers another member. */
+    Record servePeer(PeerRequest<?> request, String peer) {
+        if (request instanceof PeerRequest.Write write)
+            audit(
+                    write.audit().caller() + " through " + peer,
+                    (allowsWrites ? "ordered: " : "was refused: ")
+                            + write.audit().plan());
+        return answer(request);
+    }
+
+    private Record answer(PeerRequest<?> request) {
+        return switch (request) {
+            case PeerRequest.OwnHealth() -> members.ownHealth();
+            case PeerRequest.OwnEvidence(String member) -> members.ownAccount(member);
+            case PeerRequest.OwnRings(String key) -> rings.own(key);
+            case PeerRequest.OwnTopics(String topic, Paging paging) -> topics.own(topic, paging);
+            case PeerRequest.OwnKeys(boolean forWrite) -> {
+                if (forWrite) checkWritable();
+                yield ownKeys.describe();
+            }
+            case PeerRequest.CheckWritable() -> {
+                checkWritable();
+                yield new PeerRequest.Done();
+            }
+            case PeerRequest.Write write -> {
+                checkWritable();
+                apply(write);
+                yield new PeerRequest.Done();
+            }
+        };
+    }
+
+    private void apply(PeerRequest.Write write) {
+        switch (write) {
+            case PeerRequest.RemoveMember remove -> removal.removeHere(remove.member());
+            case PeerRequest.DeleteOwnState delete -> repairs.deleteOwnState(delete.selection());
+            case PeerRequest.SetOwnQuota quota ->
+                node.state().setQuota(quota.collection(), quota.bytes()).join();
+            case PeerRequest.InstallOwnKey install -> ownKeys.install(install.wrapped());
+            case PeerRequest.UseOwnKey use -> ownKeys.use(use.fingerprint());
+            case PeerRequest.RemoveOwnKey remove -> ownKeys.remove(remove.fingerprint());
+        }
+    }
+
+    private void checkWritable() {
+        if (!allowsWrites)
+            throw ManagementException.refused(
+                    "writes are off on " + node.name() + ": start it with the setting allow-management-writes");
+    }
+
+    private void audit(String caller, String event) {
+        LOG.info(
+                "{}: audit: {}",
+                node.name(),
+                (caller + " " + event).replaceAll("\\p{Cc}", "?")); // a key must not forge a line
+    }
+}

@@ -1,0 +1,136 @@
+package dev.grapevine;
+
+import dev.grapevine.management.HealthReport;
+import dev.grapevine.management.ManagementException;
+import dev.grapevine.management.WhyReport;
+import dev.grapevine.membership.Evidence;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Reports the health of members, and the evidence for their status. */
+final class MemberReports {
+    static final String UNKNOWN = "unknown";
+
+    /**
+     * What one member knows about another.
+     *
+     * @param declaredMillis when it declared the present failure itself; {@link Long#MAX_VALUE} if it did not
+     * @param probes how many the evidence has
+     */
+    record Account(
+            WhyReport.MemberInfo member,
+            long generation,
+            long incarnation,
+            Status status,
+            long declaredMillis,
+            int probes,
+            List<WhyReport.Item> evidence) {}
+
+    /** The latest record first, then the most direct evidence. */
+    private static final Comparator<Account> BEST_FIRST = Comparator.comparingLong(Account::generation)
+            .thenComparingLong(Account::incarnation)
+            .thenComparing(Account::status)
+            .reversed()
+            .thenComparingLong(Account::declaredMillis)
+            .thenComparingInt(account -> -account.probes)
+            .thenComparingInt(account -> -account.evidence.size());
+
+    private final Grapevine node;
+    private final PeerClient peers;
+
+    MemberReports(Grapevine node, PeerClient peers) {
+        this.node = node;
+        this.peers = peers;
+    }
+
+    static String label(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    HealthReport health(boolean all) {
+        if (!all) return new HealthReport(node.name(), List.of(ownHealth()), Map.of());
+        var answers = peers.askAll(new PeerRequest.OwnHealth());
+        return new HealthReport(node.name(), List.copyOf(answers.values().values()), answers.errors());
+    }
+
+    HealthReport.MemberHealth ownHealth() {
+        NodeHealth health = node.health();
+        return new HealthReport.MemberHealth(
+                node.name(),
+                health.status().name(),
+                health.isLive(),
+                health.isReady(),
+                health.staleness().toMillis(),
+                health.reasons().stream()
+                        .map(reason -> new HealthReport.Reason(
+                                reason.kind().name(),
+                                reason.feature().name(),
+                                reason.affected(),
+                                reason.since().truncatedTo(ChronoUnit.SECONDS).toString(),
+                                reason.message(),
+                                reason.command()))
+                        .toList());
+    }
+
+    /** Picks the best of all members' accounts, by a rule that does not depend on who asks. */
+    WhyReport why(String member) {
+        var answers = peers.askLive(new PeerRequest.OwnEvidence(Grapevine.checkMemberName(member)));
+        Map.Entry<String, Account> best = answers.values().entrySet().stream()
+                .filter(answer -> !answer.getValue().evidence.isEmpty())
+                .min(Map.Entry.<String, Account>comparingByValue(BEST_FIRST)
+                        .thenComparing(answer -> answer.getKey().equals(member))
+                        .thenComparing(Map.Entry::getKey))
+                .orElseThrow(() -> unknown(node, member));
+        Map<String, List<String>> views = new TreeMap<>();
+        answers.values()
+                .forEach((name, account) -> views.computeIfAbsent(account.member.status(), status -> new ArrayList<>())
+                        .add(name));
+        return new WhyReport(best.getValue().member, best.getKey(), best.getValue().evidence, views, answers.errors());
+    }
+
+    static ManagementException unknown(Grapevine node, String member) {
+        return ManagementException.invalid(
+                node.name() + " knows no member '" + member + "': 'grapevine members' lists them");
+    }
+
+    Account ownAccount(String name) {
+        Member member = node.member(name).orElse(null);
+        if (member == null)
+            return new Account(
+                    new WhyReport.MemberInfo(name, UNKNOWN, "", Map.of()),
+                    0,
+                    0,
+                    Status.LEFT,
+                    Long.MAX_VALUE,
+                    0,
+                    List.of());
+        List<Evidence> evidence = node.why(name);
+        long declaredMillis = evidence.reversed().stream()
+                .takeWhile(item -> item.status() != Status.ALIVE)
+                .filter(item -> item.status() == Status.FAILED && item.receivedFrom() == null)
+                .mapToLong(Evidence::atMillis)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
+        return new Account(
+                new WhyReport.MemberInfo(
+                        name,
+                        label(member.status()),
+                        member.address().toString(),
+                        member.tags().asMap()),
+                member.generation(),
+                member.incarnation(),
+                member.status(),
+                declaredMillis,
+                evidence.stream().mapToInt(item -> item.observations().size()).sum(),
+                evidence.stream()
+                        .map(item -> new WhyReport.Item(item.at().toString(), label(item.status()), item.describe()))
+                        .toList());
+    }
+}

@@ -1,0 +1,50 @@
+package dev.grapevine;
+
+import dev.grapevine.management.Paging;
+import dev.grapevine.management.ServicesReport;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Reports the service instances in this node's replica. */
+final class ServiceReports {
+    private ServiceReports() {}
+
+    static ServicesReport report(Grapevine node, String service, Paging paging) {
+        ServiceRegistry registry = node.services();
+        Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER); // as the registry finds them
+        names.addAll(service.isEmpty() ? registry.names() : Set.of(service));
+        PageCollector<ServiceRegistry.Instance> page = new PageCollector<>(paging);
+        for (String name : names)
+            for (ServiceRegistry.Instance instance : registry.find(name))
+                page.add(
+                        PageCollector.position(
+                                instance.service().name(),
+                                instance.node().name(),
+                                instance.service().id()),
+                        instance);
+        return new ServicesReport(
+                node.name(),
+                node.health().isCurrent(),
+                page.items().stream().map(ServiceReports::describe).toList(),
+                page.total(),
+                page.next());
+    }
+
+    private static ServicesReport.Instance describe(ServiceRegistry.Instance instance) {
+        Service service = instance.service();
+        return new ServicesReport.Instance(
+                service.name(),
+                service.id(),
+                instance.node().name(),
+                MemberReports.label(instance.node().status()),
+                instance.address(),
+                service.port().orElse(0),
+                service.tags(),
+                MemberReports.label(instance.health()),
+                Stream.concat(service.checks().stream(), instance.nodeChecks().stream())
+                        .filter(check -> check.health() != Service.Health.PASSING)
+                        .map(check -> check.name() + ": " + check.output())
+                        .toList());
+    }
+}
