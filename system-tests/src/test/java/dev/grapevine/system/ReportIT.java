@@ -30,10 +30,11 @@ class ReportIT {
         try (Chromium browser = new Chromium()) {
             assertCharts(browser, 3, "sim", "epidemic", "--nodes=2000", "--runs=40");
             assertCharts(browser, 6, "sim", "run", scenario.toString());
+assertLanes(browser, "no owner", "sim", "run", "leases");
         }
     }
 
-    private void assertCharts(Chromium browser, int expected, String... args) {
+    private void open(Chromium browser, String... args) {
         Path report = directory.resolve(args[1] + ".html");
         String[] commandLine =
                 Stream.concat(Stream.of(args), Stream.of("--report=" + report)).toArray(String[]::new);
@@ -41,7 +42,16 @@ class ReportIT {
         Main.run(new PrintWriter(new StringWriter()), new PrintWriter(errors), commandLine);
         assertThat(errors.toString()).isEmpty();
 
-        browser.page().navigate(report.toUri().toString());
+        browser.page().navigate(report.toUri().toString()); }
+
+private void assertLanes(Chromium browser, String lane, String... args) {
+open(browser, args);
+assertThat(browser.page().locator(".drawing svg text").allTextContents()).contains(lane);
+browser.page().evaluate("dispatchEvent(new Event('resize'))");
+}
+
+private void assertCharts(Chromium browser, int expected, String... args) {
+open(browser, args);
         assertThat(browser.page().locator(".drawing canvas").count()).isEqualTo(expected);
         assertThat(browser.page().locator(".u-legend").count()).isPositive();
         assertThat(browser.page().locator("output").first().innerText()).endsWith("reached");

@@ -151,10 +151,13 @@ public final class AdviseCommand implements Callable<Integer> {
 
     private Page page(Result result, @Nullable Point best, List<Point> points) {
         Page page = new Page("A profile for " + Numbers.count(nodes, "node"));
-        if (!result.covered())
+        int simulatedNodes = Integer.parseInt(result.conditions().getOrDefault("nodes", "0"));
+String size = Numbers.count(simulatedNodes, "node");
+String atSize = "at " + size + (simulatedNodes > nodes ? " (the next larger size that was simulated)" : "");
+if (!result.covered())
             page.outcome(
                     false,
-                    "Your conditions are harsher than any simulated. These are the closest results; yours may be worse.");
+                    "Your conditions are harsher than any simulated. These are the closest results, " + atSize + "; yours may be worse.");
         else if (best == null && budget != null) {
             Point cheapest = points.stream()
                     .min(Comparator.comparingDouble(point -> point.mean(1)))
@@ -162,15 +165,15 @@ public final class AdviseCommand implements Callable<Integer> {
             page.outcome(
                     false,
                     "No profile fits the budget of " + Numbers.count(budget, "byte") + " per second. The cheapest is "
-                            + profile(cheapest) + ", with " + SweepPage.formatMean(cheapest, 1) + ".");
+                            + profile(cheapest) + ", with " + SweepPage.formatMean(cheapest, 1) + " " + atSize + ".");
         } else if (best != null)
             page.outcome(
                     true,
                     "Use the profile " + profile(best) + (best.isDefault() ? ", the default" : "")
-                            + ": all nodes detect a crash within about " + SweepPage.formatMean(best, 0)
+                            + ": " + atSize + ", all detect a crash within about " + SweepPage.formatMean(best, 0)
                             + " s, and each sends " + SweepPage.formatMean(best, 1) + " bytes per second.");
         page.table(
-                "Profiles",
+                "Profiles at " + size,
                 List.of("", "detection time (s)", "bytes/s per node", "false positives"),
                 points.stream()
                         .map(point -> Stream.concat(

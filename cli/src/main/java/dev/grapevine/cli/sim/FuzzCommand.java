@@ -75,7 +75,7 @@ public final class FuzzCommand implements Callable<Integer> {
                 page.outcome(finished, finished ? "No invariant was violated." : "Interrupted; no violation so far.");
                 return output.show(new Result(seedsRun.get(), seconds, finished, null, null, null), page, finished);
             }
-            page.text("Seed " + counterexample.seed() + " violates an invariant; shrunk in " + counterexample.attempts()
+            page.outcome(false, "Seed " + counterexample.seed() + " violates an invariant; shrunk in " + counterexample.attempts()
                     + " runs:");
             List<String> violations = counterexample.outcome().violations().stream()
                     .map(Violation::toString)

@@ -1,4 +1,6 @@
 package dev.grapevine.cli.sim;
+import java.util.function.Predicate;
+import dev.grapevine.sim.scenario.Ownership;
 
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
@@ -37,7 +39,8 @@ final class ScenarioPage {
             Map.entry("packetsPerNodePerSecond", "UDP packets sent"),
             Map.entry("joinedSeconds", "all joined, s after the last start"),
             Map.entry("convergedSeconds", "all views equal, s after the last fault"),
-            Map.entry("seedShare", "seed node's traffic during the joins, × mean"),
+            Map.entry("ownedSeconds", "all keys owned, s after the last fault"),
+Map.entry("seedShare", "seed node's traffic during the joins, × mean"),
             Map.entry("stateDelaySeconds", "write visible on another node"),
             Map.entry("stateStaleSeconds", "age of the oldest missing update"),
             Map.entry("stateMeanStaleSeconds", "mean age of the oldest missing update, s"),
@@ -51,11 +54,27 @@ final class ScenarioPage {
     static Page of(RunCommand.Result result, ScenarioRun run, @Nullable Timeline timeline) {
         Page page =
                 new Page(result.scenario() + ": " + Numbers.format(result.nodes()) + " nodes, seed " + result.seed());
-        page.text(Numbers.format(result.simulatedSeconds()) + " s simulated in " + Numbers.format(result.wallSeconds())
-                + " s: " + Numbers.format(result.simulatedSeconds() / result.wallSeconds()) + " times real time, "
-                + Numbers.format(result.eventsPerSecond()) + " events per second");
-        addTables(page, result);
-        if (timeline != null) {
+        addVerdict(page, result);
+Ownership ownership = run.ownership();
+if (ownership == null) addMembership(page, result, run, timeline);
+else {
+OwnershipSection.addTo(page, result, run.scenario(), ownership);
+addTables(page, result, name -> name.equals("ownedSeconds") || name.startsWith("state"));
+page.text("--json also has the metrics of membership and traffic.");
+}
+page.text(Numbers.format(result.simulatedSeconds()) + " s simulated in " + Numbers.format(result.wallSeconds()) + " s: " + Numbers.format(result.simulatedSeconds() / result.wallSeconds()) + " times real time, " + Numbers.format(result.eventsPerSecond()) + " events per second");
+return page.reproduceWith(result.replay());
+}
+
+private static void addVerdict(Page page, RunCommand.Result result) {
+for (String violation : result.violations()) page.outcome(false, "VIOLATED " + violation);
+if (!result.finished()) page.outcome(false, "Interrupted: the metrics cover only part of the run.");
+if (result.violations().isEmpty()) page.outcome(true, result.finished() ? "All invariants held." : "No violation so far.");
+}
+
+private static void addMembership(Page page, RunCommand.Result result, ScenarioRun run, @Nullable Timeline timeline) {
+addTables(page, result, name -> true);
+if (timeline != null) {
             addPropagationCharts(page, timeline.propagationTrace(), run.scenario());
             page.histogram(
                     "Detection times",
@@ -65,23 +84,18 @@ final class ScenarioPage {
                     BINS,
                     0);
             addLoadChart(page, timeline);
-            addTimeSeries(page, timeline);
-        }
-        if (!result.finished()) page.outcome(false, "Interrupted: the metrics cover only part of the run.");
-        if (result.violations().isEmpty())
-            page.outcome(true, result.finished() ? "All invariants held." : "No violation so far.");
-        for (String violation : result.violations()) page.outcome(false, "VIOLATED " + violation);
-        return page.reproduceWith(result.replay());
+            addTimeSeries(page, timeline); }
     }
 
-    private static void addTables(Page page, RunCommand.Result result) {
+    private static void addTables(Page page, RunCommand.Result result, Predicate<String> isShown) {
         List<List<String>> times = new ArrayList<>();
         List<List<String>> rates = new ArrayList<>();
         List<List<String>> counts = new ArrayList<>();
         List<List<String>> days = new ArrayList<>();
         Map<String, Object> scalars = new LinkedHashMap<>();
         result.metrics().forEach((name, value) -> {
-            if (value instanceof List<?> rows)
+            if (!isShown.test(name)) return;
+if (value instanceof List<?> rows)
                 days.addAll(rows.stream().map(ScenarioPage::formatRow).toList());
             else if (!(value instanceof Map<?, ?> map)) scalars.put(label(name), value == null ? "never" : value);
             else if (map.isEmpty() || Integer.valueOf(0).equals(map.get("count"))) return;

@@ -50,6 +50,34 @@
     return () => plot.setSize({ width: place.clientWidth, height: 320 });
   }
 
+  // A timeline of named lanes, for the scripts of single reports.
+  window.lanes = (place, names, from, to, height = 20) => {
+    const left = 110, width = 940, x = time => left + width * (Math.min(to, Math.max(from, time)) - from) / (to - from);
+    const add = (parent, name, attributes, text = "") => {
+      const element = parent.appendChild(document.createElementNS("http://www.w3.org/2000/svg", name));
+      Object.entries(attributes).forEach(([key, value]) => element.setAttribute(key, value));
+      element.textContent = text;
+      return element;
+    };
+    const svg = add(place, "svg", { viewBox: `0 0 ${left + width + 4} ${height * (names.length + 1)}`, "shape-rendering": "crispEdges" });
+    function bar(lane, start, end, color, title, { opacity = 1, share = 1 } = {}) {
+      const size = Math.max(1, share * (height - 6));
+      add(add(svg, "rect", { x: x(start), y: height * (names.indexOf(lane) + 1) - 3 - size, width: Math.max(1, x(end) - x(start)), height: size,
+        fill: `var(--${color})`, opacity }), "title", {}, title);
+    }
+    let labelled = -Infinity;
+    function label(time, text) {
+      if (x(time) < labelled + 90 || x(time) > left + width - 50) return;
+      labelled = x(time);
+      add(svg, "text", { x: labelled, y: height * names.length + 14 }, text);
+    }
+    names.forEach((lane, i) => {
+      add(svg, "text", { y: height * (i + 0.5) + 4 }, lane);
+      bar(lane, from, to, "card", "");
+    });
+    return { bar, label };
+  };
+
   // A radial tree: the source in the middle, each ring one hop further, each child in its parent's sector.
   function layout(drawing) {
     const count = drawing.node.length;
@@ -179,7 +207,7 @@
     });
   }
   drawAll();
-  addEventListener("resize", () => fitted.forEach(fit => fit()));
+  addEventListener("resize", () => fitted.forEach(fit => fit?.()));
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", drawAll);
   document.documentElement.dataset.drawn = document.querySelectorAll(".drawing canvas").length;
 })();

@@ -1,4 +1,5 @@
 package dev.grapevine.cli.sim;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -183,4 +184,32 @@ class ScenarioCommandTest {
                 .allMatch(line -> line.substring(13).startsWith("n2 "))
                 .allMatch(line -> Double.parseDouble(line.substring(0, 12).trim()) <= 3);
     }
+
+@ParameterizedTest
+@CsvSource({"run FILE, All invariants held", "run FILE --set expect.converged-within=1ms, VIOLATED converged-within", "fuzz FILE --seeds 1, No invariant was violated", "epidemic --nodes 100 --runs 2, Every run reached all", "epidemic --nodes 1000 --runs 2 --exchange push --rumor feedback-counter:1, The update missed"})
+void aReportOpensWithTheVerdict(String options, String verdict) throws IOException {
+Path report = directory.resolve("out.html");
+run((options.replace("FILE", file(SMALL)) + " --report " + report).split(" "));
+
+assertThat(out.toString().lines().toList().get(1)).startsWith(verdict);
+assertThat(report).content().containsPattern("</h1>\n<p class=.outcome \\w+.>" + verdict);
+}
+
+private String ringThatLoses(int hosts) throws IOException {
+return file("nodes = 3, ring-expected-members = 3, duration = 50s, faults = [{ kind = power-off, at = 30s, hosts = %d }]".formatted(hosts));
+}
+
+@Test
+void aScenarioWithARingShowsItsOwnersAndTheFailoverTime() throws IOException {
+run("run", ringThatLoses(1));
+
+assertThat(out.toString()).containsPattern("Failover time: median [1-9][ .].* in 1 failover").containsPattern("30.0\\d +n\\d +stopped +33").contains("Owners at the end").doesNotContain("Membership events");
+}
+
+@Test
+void aFailoverThatNeverEndsIsReported() throws IOException {
+run("run", ringThatLoses(2));
+
+assertThat(out.toString()).contains("3 failovers did not finish", "lease ended").doesNotContain("Owners at the end");
+}
 }

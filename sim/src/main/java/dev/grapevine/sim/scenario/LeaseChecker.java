@@ -1,4 +1,5 @@
 package dev.grapevine.sim.scenario;
+import java.util.LinkedHashMap;
 
 import dev.grapevine.core.Effect;
 import dev.grapevine.ring.Assignment;
@@ -113,7 +114,15 @@ final class LeaseChecker implements Observer {
         return !holder.until.hasPassed(sim.machineNanos(holder.host), sim.epochMillis(holder.host));
     }
 
-    /** Returns whether every slot has an owner. */
+    /** Returns the slots of each process that holds a lease and is not paused. */
+Map<Host, Slots> owners() {
+Map<Host, Slots> owners = new LinkedHashMap<>();
+for (Holder holder : running.values())
+if (holder.host.isRunning() && isLeased(holder) && !holder.owned.slots().isEmpty()) owners.put(holder.host, holder.owned.slots());
+return owners;
+}
+
+/** Returns whether every slot has an owner. */
     boolean isFullyOwned() {
         return running.values().stream()
                         .filter(this::isLeased)

@@ -41,7 +41,8 @@ public final class ScenarioRun {
     private final StateMetrics state;
     private final DeliveryChecker deliveries;
     private final @Nullable LeaseChecker leases;
-    private final DailyUsage days;
+    private final Ownership ownership = new Ownership();
+private final DailyUsage days;
     private final @Nullable PacketCapture capture;
     private long bytesBeforeLastMinute;
     private long settledBytes;
@@ -146,7 +147,10 @@ public final class ScenarioRun {
         return runMetrics.pairDetection.seconds();
     }
 
-    Simulation simulation() {
+    /** Returns the history of the ring; null if the scenario has none. */
+public @Nullable Ownership ownership() { return leases == null ? null : ownership; }
+
+Simulation simulation() {
         return sim;
     }
 
@@ -227,8 +231,8 @@ public final class ScenarioRun {
         Map<String, Object> events = new LinkedHashMap<>();
         runMetrics.events().forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
         metrics.put("memberEvents", events);
-        if (leases != null)
-            metrics.put("ownedSeconds", ownedAtNanos < 0 ? null : (ownedAtNanos - lastFaultNanos) / 1e9);
+        if (leases != null) { ownership.addMetrics(metrics);
+metrics.put("ownedSeconds", ownedAtNanos < 0 ? null : (ownedAtNanos - lastFaultNanos) / 1e9); }
         if (!scenario.writes.isEmpty()) {
             metrics.putAll(state.metrics());
             metrics.put(
@@ -334,7 +338,8 @@ public final class ScenarioRun {
                 && !scenario.writes.isEmpty()
                 && sinceQuiet(now) > 0
                 && state.isConverged(ScenarioRun::isMember)) stateConvergedAtNanos = now;
-        if (leases != null && ownedAtNanos < 0 && now > lastFaultNanos && leases.isFullyOwned()) ownedAtNanos = now;
+        if (leases != null) ownership.sample(now, leases.owners());
+if (leases != null && ownedAtNanos < 0 && now > lastFaultNanos && leases.isFullyOwned()) ownedAtNanos = now;
         boolean joining = joinedAtNanos < 0 && now >= lastStartNanos;
         boolean healing = now > lastFaultNanos && convergedAtNanos < 0;
         if (!joining && !healing || !viewsAreEqual()) return;
