@@ -17,6 +17,7 @@ import dev.grapevine.runtime.WorkerPool;
 import dev.grapevine.stack.NodeEvent.LagChanged;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
+import dev.grapevine.swim.Membership;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
@@ -33,6 +34,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -46,6 +48,7 @@ final class EventLogger {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long WINDOW_NANOS = 1_000_000_000;
     private static final long PATH_INTERVAL_NANOS = 10_000_000_000L;
+    private static final long JOIN_NANOS = 2_000_000_000L; // ample for a seed that runs
     private static final int MAX_LINES_PER_WINDOW = 20;
     private static final int MAX_REFUSALS = 256;
     private static final int MAX_NAMES_PER_LINE = 5;
@@ -63,6 +66,12 @@ final class EventLogger {
     private List<PathStatus> loggedPaths = List.of();
     private List<Reason> loggedPathReasons = List.of();
     private long pathsLoggedNanos = windowNanos - PATH_INTERVAL_NANOS;
+    private final long startedNanos = windowNanos;
+    private volatile Supplier<String> seedProblems = () -> "";
+    private boolean hasHadPeer; // until then, silence and stale state are what the first member has to expect
+    private boolean hasLoggedAlone;
+    private boolean hasLoggedSilence;
+    private boolean hasLoggedLag;
     private int written;
     private int suppressed;
 
@@ -98,20 +107,44 @@ final class EventLogger {
                                     : ": this node accepts plaintext, so its key keeps nobody out. Finish switching encryption on or off"));
     }
 
+    /** Sets the source of what is wrong with the seeds; it must be thread-safe, and empty if nothing is. */
+    void explainAlone(Supplier<String> seedProblems) {
+        this.seedProblems = seedProblems;
+    }
+
+    /** Says once that a node which has just started has found no other member. Called after every input. */
+    void logIfAlone(Membership membership) {
+        if (hasHadPeer || hasLoggedAlone || System.nanoTime() - startedNanos < JOIN_NANOS) return;
+        hasLoggedAlone = true;
+        String problems = seedProblems.get();
+        String cause = membership.isJoining()
+                ? "no seed has responded yet, and it keeps trying"
+                : "others can join it at " + membership.self().address();
+        write(
+                Level.INFO,
+                "this node is alone, which is normal for the first member: " + cause
+                        + (problems.isEmpty() ? "" : " (" + problems + ")"));
+    }
+
     void onEvent(Event event) {
         FlightEvents.record(self, event);
         switch (event) {
             case MemberChanged change -> onMemberChanged(change);
             case LagChanged(boolean isLagging, long stalenessNanos) -> {
-                if (isLagging) warn(HealthReasons.lagging(stalenessNanos));
-                else write(Level.INFO, "replicated state is current again");
+                if (isLagging && hasHadPeer) warn(HealthReasons.lagging(stalenessNanos));
+                else if (hasLoggedLag) write(Level.INFO, "replicated state is current again");
+                hasLoggedLag = isLagging && hasHadPeer;
             }
-            case Isolated isolated ->
+            case Isolated isolated
+            when hasHadPeer -> {
+                hasLoggedSilence = true;
                 write(
                         Level.WARN,
                         "no packets received for " + seconds(isolated.silentNanos())
-                                + ": this node may be partitioned, or its seeds are down");
-            case Rejoined rejoined ->
+                                + ": this node may be partitioned");
+            }
+            case Rejoined rejoined
+            when hasLoggedSilence ->
                 write(
                         Level.INFO,
                         rejoined.from() + " responded after " + seconds(rejoined.silentNanos()) + " of silence");
@@ -225,6 +258,7 @@ final class EventLogger {
     private void onMemberChanged(MemberChanged change) {
         String name = change.member().name();
         if (name.equals(self)) return;
+        hasHadPeer = true;
         if (change.kind() == Kind.JOINED) {
             if (enabled.test(Level.INFO))
                 joined.add(name); // batched, since a joining node learns of all members at once

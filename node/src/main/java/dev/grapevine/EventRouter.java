@@ -109,6 +109,7 @@ final class EventRouter implements MachineObserver {
         health.afterInput();
         if (logger != null) {
             logger.onPaths(health.degradedPaths());
+            logger.logIfAlone(machine.membership());
             logger.afterInput();
         }
         publishMembership();

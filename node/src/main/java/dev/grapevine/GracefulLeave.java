@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +27,7 @@ final class GracefulLeave {
     private final ListenerRegistry listeners;
     private final Supplier<CompletableFuture<Void>> handOff;
     private final long drainTimeoutNanos;
+    private final IntSupplier collectionsOnlyInMemory;
     private @Nullable CompletableFuture<LeaveResult> drained; // guarded by this
     private @Nullable CompletableFuture<LeaveResult> left; // guarded by this
 
@@ -35,11 +37,13 @@ final class GracefulLeave {
             Driver driver,
             ListenerRegistry listeners,
             Supplier<CompletableFuture<Void>> handOff,
-            Duration drainTimeout) {
+            Duration drainTimeout,
+            IntSupplier collectionsOnlyInMemory) {
         this.name = name;
         this.driver = driver;
         this.listeners = listeners;
         this.handOff = handOff;
+        this.collectionsOnlyInMemory = collectionsOnlyInMemory;
         this.drainTimeoutNanos = Math.min(TimeUnit.NANOSECONDS.convert(drainTimeout), Long.MAX_VALUE / 4);
     }
 
@@ -74,6 +78,12 @@ final class GracefulLeave {
 
     private LeaveResult report(Drain.Result drain) {
         LeaveResult result = new LeaveResult(drain.unconfirmed(), drain.missing());
+        int collections = drain.isLast() ? collectionsOnlyInMemory.getAsInt() : 0;
+        if (collections > 0)
+            LOG.warn(
+                    "{} stops as the last live member and has no data directory, so the replicated state ({}) ends with it: set a data directory to keep it",
+                    name,
+                    collections == 1 ? "1 collection" : collections + " collections");
         if (result.isDrained()) return result;
         listeners.publish(result);
         boolean isLastMember = drain.missing().isEmpty() && !drain.timedOut();

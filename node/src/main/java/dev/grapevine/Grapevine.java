@@ -154,7 +154,8 @@ public final class Grapevine implements AutoCloseable {
                 driver,
                 listeners,
                 () -> rings.handOff().thenRun(topics::beforeDrain).thenRun(replica.writes()::stopAccepting),
-                config.drainTimeout);
+                config.drainTimeout,
+                () -> resources.store() == null ? machine.state().quotas().collectionCount() : 0);
 
         this.rpc = new Rpc(
                 handlers, new OwnerRequests(driver, handlers, rings, this::snapshot, operations), decodingFailures);
@@ -949,10 +950,10 @@ public final class Grapevine implements AutoCloseable {
          * Like {@link #encryptionKey(byte[])}, with a Base64 key as printed by {@code grapevine keygen}.
          *
          * @param text 32 bytes in Base64, or 64 hexadecimal digits. Up to seven further keys may follow after commas; they only decrypt
-         * @throws IllegalArgumentException if it is invalid; the message does not include the key
+         * @throws IllegalArgumentException if it is null, empty or invalid; the message does not include the key
          */
         public Builder encryptionKey(String text) {
-            config.keys = NodeConfig.parseKeys(Objects.requireNonNull(text, "encryptionKey must not be null"));
+            config.keys = NodeConfig.parseKeys(text);
             return this;
         }
 

@@ -15,10 +15,18 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The settings collected by {@link Grapevine.Builder}, with their defaults. Null means unset, or the default of the profile. */
 final class NodeConfig {
+    private static final String HOW_TO_GET_A_KEY =
+            "generate one with \"grapevine keygen\" or \"openssl rand -base64 32\"";
+
+    /** What Spring and Kubernetes leave in place of a variable that is not set. */
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$[{(]([\\w.-]+)[})]");
+
     final String name;
     final List<String> seeds = new ArrayList<>();
     final List<SeedProvider> seedProviders = new ArrayList<>();
@@ -86,10 +94,14 @@ final class NodeConfig {
     }
 
     static byte[] parseKey(String text) {
+        Matcher placeholder = PLACEHOLDER.matcher(text.strip());
+        if (placeholder.matches())
+            throw new IllegalArgumentException("encryptionKey is not set: the variable " + placeholder.group(1)
+                    + " has no value; " + HOW_TO_GET_A_KEY);
+
         return EncryptionKeys.parse(text)
-                .orElseThrow(
-                        () -> new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; generate one with"
-                                + " \"grapevine keygen\" or \"openssl rand -base64 32\""));
+                .orElseThrow(() ->
+                        new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; " + HOW_TO_GET_A_KEY));
     }
 
     /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */
@@ -99,7 +111,9 @@ final class NodeConfig {
     }
 
     /** Parses keys that are separated by commas, the primary one first. */
-    static EncryptionKeys parseKeys(String text) {
+    static EncryptionKeys parseKeys(@Nullable String text) {
+        if (text == null || text.isBlank())
+            throw new IllegalArgumentException("encryptionKey is not set; " + HOW_TO_GET_A_KEY);
         return EncryptionKeys.ofAll(
                 Arrays.stream(text.split(",", -1)).map(NodeConfig::parseKey).toList());
     }

@@ -100,12 +100,12 @@ final class NodeLauncher {
                 && !config.allowPlaintext
                 && !binding.isSimulated()
                 && !(binding.address().isLoopback() && isLocal)) {
-            throw new IllegalArgumentException(
-                    "a node on " + (lookup == null || config.advertised == null ? advertised : config.advertised)
-                            + " needs an encryptionKey, or allowPlaintext to run unencrypted");
+            throw new IllegalArgumentException("encryptionKey is not set: a node on "
+                    + (lookup == null || config.advertised == null ? advertised : config.advertised)
+                    + " needs one, or allowPlaintext to run unencrypted");
         }
         if (config.keys == null && tls == null && config.transport.encryption() != EncryptionMode.REQUIRE)
-            throw new IllegalArgumentException("encryptionMode needs an encryptionKey");
+            throw new IllegalArgumentException("encryptionKey is not set: encryptionMode needs one");
         MembershipSettings membership = MembershipSettings.of(config.profile);
         if (config.probeInterval != null) membership = membership.probeInterval(config.probeInterval);
         if (config.suspicionTimeout != null) membership = membership.suspicionTimeout(config.suspicionTimeout);
@@ -169,6 +169,7 @@ final class NodeLauncher {
             if (lookup != null) lookup.watch(node::isClosed, driver::post);
             else if (config.advertised == null && binding.addresses().size() > 1)
                 driver.post(new MemberCommand.SetListenAddresses(binding.addresses()));
+            if (logger != null) logger.explainAlone(discovery::problems);
             node.setPendingSeeds(config.seeds, config.coldStartTimeout);
             if (tls != null) node.health.add(tls);
             if (store != null) node.health.add(store);

@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
 final class RingRegistry implements NodeHealth.Check {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long HANDOFF_TIMEOUT_SECONDS = 60; // for work on revoked keys to finish
+    private static final long STARTUP_NANOS = 60_000_000_000L; // for the other members of a new cluster to start
     private static final long LOG_DELAY_SECONDS = 6; // longer than a cold start or a failover
 
     private static final long ARBITER_LOG_DELAY_SECONDS = 13; // a cold start then waits out a challenge
@@ -41,6 +42,7 @@ final class RingRegistry implements NodeHealth.Check {
     private final @Nullable ArbiterCalls arbiter;
     private final Map<String, Ring> rings = new ConcurrentSkipListMap<>(); // read without the lock
     private final Map<String, List<String>> logged = new ConcurrentHashMap<>(); // by ring
+    private final Set<String> started = ConcurrentHashMap.newKeySet(); // rings that have been available
     private final Set<String> logChecks = ConcurrentHashMap.newKeySet(); // rings with a scheduled check
     private @Nullable CompletableFuture<Void> handOff; // guarded by this
 
@@ -123,6 +125,7 @@ final class RingRegistry implements NodeHealth.Check {
                 Ring ring = rings.get(changed.ring());
                 if (ring == null) return;
                 ring.onChanged(changed);
+                if (ring.unavailableReason().isEmpty()) started.add(ring.name());
                 if (!problems(ring).equals(logged.getOrDefault(ring.name(), List.of()))) scheduleLog(ring);
             }
             case RingEvent.Renewed(String name, Deadline until) -> {
@@ -185,7 +188,8 @@ final class RingRegistry implements NodeHealth.Check {
         logChecks.remove(ring.name());
         if (driver.closed().isDone()) return;
         List<String> now = problems(ring);
-        if (now.size() > before.size()) { // part of it may be transient
+        boolean isStarting = !started.contains(ring.name()) && driver.machineNanos() < STARTUP_NANOS;
+        if (isStarting || now.size() > before.size()) { // part of it may be transient
             scheduleLog(ring);
             return;
         }

@@ -14,11 +14,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,14 +69,19 @@ final class SeedDiscovery implements SeedPoller.Host, NodeHealth.Check {
         for (SeedPoller poller : pollers) driver.executor().execute(poller::poll);
     }
 
-    /** Describes what is wrong with the providers; empty if nothing is. Does not block. */
+    /** Describes what is wrong with the providers and the seeds' names; empty if nothing is. Does not block. */
     String problems() {
-        return String.join(
-                "; ",
-                pollers.stream()
-                        .map(SeedPoller::problem)
-                        .filter(Objects::nonNull)
-                        .toList());
+        return Stream.concat(pollers.stream().map(SeedPoller::problem).filter(Objects::nonNull), dnsProblem().stream())
+                .collect(Collectors.joining("; "));
+    }
+
+    // In a running cluster it is normal that the name of a pod that is gone has no address.
+    private Optional<String> dnsProblem() {
+        List<String> names = machine.membership().unresolvedSeeds();
+        if (names.isEmpty() || liveMembers() > 1) return Optional.empty();
+        return Optional.of("DNS has no address for " + names.getFirst()
+                + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : "")
+                + ": check the seed's name and its DNS record");
     }
 
     /** Returns the {@link #problems} as an addition to an error message. */

@@ -33,6 +33,7 @@ final class SeedPoller {
     }
 
     private static final String NO_ANSWER = "has not answered yet";
+    private static final String NO_SEEDS = "lists no seeds";
     private static final long TIMEOUT_SECONDS = 10;
     private static final long FIRST_PAUSE_NANOS = 500_000_000;
     private static final long WARN_INTERVAL_NANOS = 60_000_000_000L;
@@ -175,7 +176,9 @@ final class SeedPoller {
                             .toList(),
                     found.coverage());
         if (error != null) report("returned an unusable entry: " + error);
-        else report(valid.isEmpty() ? "lists no seeds" : null);
+        else if (!valid.isEmpty()) report(null);
+        else if (driver.machineNanos() >= WARN_INTERVAL_NANOS) report(NO_SEEDS);
+        else problem = NO_SEEDS; // normal while the first member starts
     }
 
     private synchronized void report(@Nullable String text) {

@@ -75,6 +75,7 @@ class EventLoggerIT {
             paths.add(new PathStatus(member, PEER, Reachability.BLOCKED, Reachability.WORKS, 1_200, false, null));
         logger.onPaths(List.copyOf(paths));
         logger.onPaths(List.of(paths.getFirst())); // too soon
+        logger.onEvent(change(Kind.JOINED, "b", Status.ALIVE, "b"));
         logger.onEvent(new LagChanged(true, 5_000_000_000L));
         assertThat(next())
                 .isEqualTo(

@@ -224,7 +224,7 @@ class GrapevineIT {
         assertThatThrownBy(() ->
                         local("a").bind("0.0.0.0:0").advertise("192.0.2.1").start())
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("needs an encryptionKey");
+                .hasMessageContaining("encryptionKey is not set");
         assertThatThrownBy(() -> local("a").bind("somewhere"))
                 .hasMessageContaining("invalid bind address \"somewhere\"");
     }

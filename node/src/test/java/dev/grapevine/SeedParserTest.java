@@ -47,7 +47,13 @@ class SeedParserTest {
     void nullSettingsAreNamed() {
         assertThatThrownBy(() -> local("a").seeds(System.getenv("NOT_SET"))).hasMessage("seeds must not contain null");
         assertThatThrownBy(() -> local("a").encryptionKey(System.getenv("NOT_SET")))
-                .hasMessage("encryptionKey must not be null");
+                .hasMessageStartingWith("encryptionKey is not set");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " ", "${GRAPEVINE_KEY}", "$(GRAPEVINE_KEY)"})
+    void aKeyFromAVariableWithoutAValueIsNotSet(String key) {
+        assertThatThrownBy(() -> local("a").encryptionKey(key)).hasMessageStartingWith("encryptionKey is not set");
     }
 
     @Test

@@ -66,7 +66,7 @@ class TransportSettingsIT {
                     .contains("no-such-host.invalid");
         }
         assertThatThrownBy(Grapevine.builder("a").advertise("no-such-host.invalid")::start)
-                .hasMessageContaining("needs an encryptionKey");
+                .hasMessageContaining("encryptionKey is not set");
     }
 
     @Test
@@ -74,7 +74,7 @@ class TransportSettingsIT {
         assertThatThrownBy(() -> Grapevine.builder("a")
                         .encryptionMode(EncryptionMode.PREFER)
                         .start())
-                .hasMessage("encryptionMode needs an encryptionKey");
+                .hasMessage("encryptionKey is not set: encryptionMode needs one");
     }
 
     @Test

@@ -36,7 +36,6 @@ final class NodeFactory {
     /** The library's errors name builder methods; an operator needs the names of the agent's settings. */
     private static String withSettingNames(@Nullable String message) {
         return String.valueOf(message)
-                .replace("an encryptionKey", "a key")
                 .replace("encryptionKey", "key")
                 .replace("encryptionMode", "encryption-mode")
                 .replace("maxPacketBytes", "max-packet-bytes")

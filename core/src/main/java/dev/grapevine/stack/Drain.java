@@ -36,8 +36,9 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
      *
      * @param unconfirmed descriptions of the data that no staying member is known to hold
      * @param missing the members that should have taken it, including failed ones
+     * @param isLast whether no live member stays
      */
-    public record Result(List<String> unconfirmed, List<String> missing, boolean timedOut) {}
+    public record Result(List<String> unconfirmed, List<String> missing, boolean timedOut, boolean isLast) {}
 
     private record Source(int protocol, long id) {}
 
@@ -271,8 +272,9 @@ public final class Drain implements Protocol<DrainMessage, Drain.Start> {
             }
         }
         missing.sort(null);
-        effects.add(
-                new Effect.Complete<>(command, new Result(unconfirmed, missing, context.nowNanos() >= deadlineNanos)));
+        boolean isLast = context.liveMembers() - 1 <= count(Kind.LEAVING);
+        effects.add(new Effect.Complete<>(
+                command, new Result(unconfirmed, missing, context.nowNanos() >= deadlineNanos, isLast)));
         peers.clear();
         deadlineNanos = NEVER;
         nextPollNanos = NEVER;

@@ -57,6 +57,11 @@ public final class Quotas {
                 .sum();
     }
 
+    /** Returns how many of the application's maps, sets and counters are not empty. */
+    public int collectionCount() {
+        return usage.collectionCount();
+    }
+
     /** Returns the limit of all application data. */
     public long limitBytes() {
         return limit.lowest().dataBytes();

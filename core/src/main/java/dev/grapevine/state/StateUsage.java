@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -78,6 +79,10 @@ final class StateUsage {
         return key.isShared() && !Namespaces.isControl(key)
                 ? Namespaces.TYPES.indexOf(key.namespace().charAt(0))
                 : -1;
+    }
+
+    int collectionCount() {
+        return Arrays.stream(collections).sum();
     }
 
     long totalBytes(boolean isControl) {

@@ -309,6 +309,11 @@ public final class Membership {
         return seeds.isJoining();
     }
 
+    /** Returns the seeds' host names whose latest DNS lookup found no address, sorted. Thread-safe. */
+    public List<String> unresolvedSeeds() {
+        return seeds.unresolvedHosts();
+    }
+
     /** Returns whether some seed is neither this node nor a live member, and the cold start timeout has not passed. */
     public boolean isAwaitingSeeds(long nowNanos) {
         return seeds.isAwaitingSeeds(nowNanos);

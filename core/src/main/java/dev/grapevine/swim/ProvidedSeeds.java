@@ -132,6 +132,10 @@ final class ProvidedSeeds {
         wasAccountedFor |= isInUse && !isSilent();
     }
 
+    boolean lists(SeedName name) {
+        return seeds.containsKey(name);
+    }
+
     boolean isInUse() {
         return isInUse;
     }

@@ -58,6 +58,7 @@ final class SeedList {
     private final ProvidedSeeds provided;
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
 
+    private volatile List<SeedName> unresolved = List.of(); // copied on write
     private String mismatch = "";
     private long mismatchUntilNanos = Long.MIN_VALUE;
     private boolean hasJoined;
@@ -171,6 +172,7 @@ final class SeedList {
                         .map(name -> SeedName.parse(name, defaultPort))
                         .toList(),
                 hasJoined());
+        unresolved = unresolved.stream().filter(this::isSeed).toList();
     }
 
     /** Passes on the addresses of each complete listing that includes this node, and whether it should have all members. */
@@ -254,7 +256,26 @@ final class SeedList {
                         : context.settings.seedRetryNanos() << backoffShift);
     }
 
+    /** Returns the host names whose latest lookup found no address, sorted. Thread-safe. */
+    List<String> unresolvedHosts() {
+        return unresolved.stream().map(SeedName::host).distinct().sorted().toList();
+    }
+
+    private boolean isSeed(SeedName name) {
+        return provided.lists(name)
+                || seeds.stream().anyMatch(seed -> seed.host.equals(name.host()) && seed.port == name.port());
+    }
+
+    private void noteLookup(SeedName name, boolean hasFailed) {
+        if (hasFailed == unresolved.contains(name) || !isSeed(name)) return;
+        List<SeedName> next = new ArrayList<>(unresolved);
+        if (hasFailed) next.add(name);
+        else next.remove(name);
+        unresolved = next;
+    }
+
     void onResolved(String host, int port, List<Address> addresses) {
+        noteLookup(new SeedName(host, port, List.of()), addresses.isEmpty());
         if (addresses.isEmpty()) return; // the name of a dead pod; its last address may have been reused
         List<Address> sorted = new ArrayList<>(addresses); // DNS servers rotate their records
         sorted.sort(null);

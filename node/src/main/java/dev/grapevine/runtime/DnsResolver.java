@@ -27,11 +27,13 @@ final class DnsResolver {
     private static final long WARN_INTERVAL_NANOS =
             600_000_000_000L; // minimum interval between warnings about one host
 
+    private static final long GRACE_NANOS = 60_000_000_000L; // a service has no DNS record until its first pod is ready
+
     /** The lookup and logging state of a host name. */
     private static final class HostState {
         int lookups;
-        long reportedNanos;
-        boolean reported;
+        long nextWarningNanos;
+        boolean isFailing;
     }
 
     private final String name;
@@ -67,7 +69,7 @@ final class DnsResolver {
                     HostState state = hosts.computeIfAbsent(host, ignored -> new HostState());
                     synchronized (state) {
                         found = addresses(host, state.lookups++, port);
-                        if (!found.isEmpty()) state.reported = false;
+                        if (!found.isEmpty()) state.isFailing = false;
                         else warnUnknownHost(node, host, state);
                     }
                 } finally {
@@ -82,10 +84,11 @@ final class DnsResolver {
 
     private static void warnUnknownHost(String node, String host, HostState state) {
         long now = System.nanoTime();
-        if (state.reported && now - state.reportedNanos < WARN_INTERVAL_NANOS) return;
-        state.reported = true;
-        state.reportedNanos = now;
-        RuntimeLog.LOG.warn("{}: cannot resolve host {}; retrying", node, host);
+        if (!state.isFailing) state.nextWarningNanos = now + GRACE_NANOS;
+        state.isFailing = true;
+        if (now - state.nextWarningNanos < 0) return;
+        state.nextWarningNanos = now + WARN_INTERVAL_NANOS;
+        RuntimeLog.LOG.warn("{}: DNS still has no address for {}: check the name and its DNS record", node, host);
     }
 
     static List<Address> addresses(String host, int lookup, int port) {

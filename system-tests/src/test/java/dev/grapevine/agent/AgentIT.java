@@ -1004,6 +1004,6 @@ class AgentIT {
         assertThatThrownBy(() -> start("a", Map.of("key", "short")))
                 .hasMessageStartingWith("key must be 32 bytes in Base64");
         assertThatThrownBy(() -> start("a", Map.of("advertise", "192.0.2.1")))
-                .hasMessageContaining("needs a key, or allow-plaintext");
+                .hasMessageContainingAll("key is not set", "or allow-plaintext");
     }
 }

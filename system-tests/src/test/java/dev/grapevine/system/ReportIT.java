@@ -30,7 +30,7 @@ class ReportIT {
         try (Chromium browser = new Chromium()) {
             assertCharts(browser, 3, "sim", "epidemic", "--nodes=2000", "--runs=40");
             assertCharts(browser, 6, "sim", "run", scenario.toString());
-assertLanes(browser, "no owner", "sim", "run", "leases");
+            assertLanes(browser, "no owner", "sim", "run", "leases");
         }
     }
 
@@ -42,16 +42,18 @@ assertLanes(browser, "no owner", "sim", "run", "leases");
         Main.run(new PrintWriter(new StringWriter()), new PrintWriter(errors), commandLine);
         assertThat(errors.toString()).isEmpty();
 
-        browser.page().navigate(report.toUri().toString()); }
+        browser.page().navigate(report.toUri().toString());
+    }
 
-private void assertLanes(Chromium browser, String lane, String... args) {
-open(browser, args);
-assertThat(browser.page().locator(".drawing svg text").allTextContents()).contains(lane);
-browser.page().evaluate("dispatchEvent(new Event('resize'))");
-}
+    private void assertLanes(Chromium browser, String lane, String... args) {
+        open(browser, args);
+        assertThat(browser.page().locator(".drawing svg text").allTextContents())
+                .contains(lane);
+        browser.page().evaluate("dispatchEvent(new Event('resize'))");
+    }
 
-private void assertCharts(Chromium browser, int expected, String... args) {
-open(browser, args);
+    private void assertCharts(Chromium browser, int expected, String... args) {
+        open(browser, args);
         assertThat(browser.page().locator(".drawing canvas").count()).isEqualTo(expected);
         assertThat(browser.page().locator(".u-legend").count()).isPositive();
         assertThat(browser.page().locator("output").first().innerText()).endsWith("reached");

@@ -28,7 +28,7 @@ final class EpidemicPage {
         Page page = new Page(result.title());
         if (!result.finished()) page.outcome(false, "Interrupted: the statistics cover only the finished runs.");
         if (summary.runs() == 0) return page.text("No run finished.");
-addVerdict(page, result);
+        addVerdict(page, result);
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put(result.unit() + ": min / median / p99 / max", quantiles(summary, Double.MIN_VALUE, 0.5, 0.99, 1));
         fields.put("million contacts per second", result.contactsPerSecond() / 1e6);
@@ -50,13 +50,19 @@ addVerdict(page, result);
     }
 
     private static void addVerdict(Page page, EpidemicResult result) {
-Summary summary = result.summary();
-double residue = summary.residue().mean();
-String reach = residue == 0 ? "Every run reached all live nodes" : "The update missed " + Numbers.format(100 * residue) + " % of the live nodes and reached the others";
-page.outcome(residue == 0, reach + ", on average in " + Numbers.format(summary.rounds().mean()) + " " + result.unit() + " and with " + Numbers.format(summary.payloadsPerNode().mean()) + " payloads per node.");
-}
+        Summary summary = result.summary();
+        double residue = summary.residue().mean();
+        String reach = residue == 0
+                ? "Every run reached all live nodes"
+                : "The update missed " + Numbers.format(100 * residue) + " % of the live nodes and reached the others";
+        page.outcome(
+                residue == 0,
+                reach + ", on average in " + Numbers.format(summary.rounds().mean()) + " " + result.unit()
+                        + " and with "
+                        + Numbers.format(summary.payloadsPerNode().mean()) + " payloads per node.");
+    }
 
-private static String quantiles(Summary summary, double... fractions) {
+    private static String quantiles(Summary summary, double... fractions) {
         return String.join(
                 " / ",
                 Arrays.stream(fractions)

@@ -152,12 +152,13 @@ public final class AdviseCommand implements Callable<Integer> {
     private Page page(Result result, @Nullable Point best, List<Point> points) {
         Page page = new Page("A profile for " + Numbers.count(nodes, "node"));
         int simulatedNodes = Integer.parseInt(result.conditions().getOrDefault("nodes", "0"));
-String size = Numbers.count(simulatedNodes, "node");
-String atSize = "at " + size + (simulatedNodes > nodes ? " (the next larger size that was simulated)" : "");
-if (!result.covered())
+        String size = Numbers.count(simulatedNodes, "node");
+        String atSize = "at " + size + (simulatedNodes > nodes ? " (the next larger size that was simulated)" : "");
+        if (!result.covered())
             page.outcome(
                     false,
-                    "Your conditions are harsher than any simulated. These are the closest results, " + atSize + "; yours may be worse.");
+                    "Your conditions are harsher than any simulated. These are the closest results, " + atSize
+                            + "; yours may be worse.");
         else if (best == null && budget != null) {
             Point cheapest = points.stream()
                     .min(Comparator.comparingDouble(point -> point.mean(1)))

@@ -75,8 +75,10 @@ public final class FuzzCommand implements Callable<Integer> {
                 page.outcome(finished, finished ? "No invariant was violated." : "Interrupted; no violation so far.");
                 return output.show(new Result(seedsRun.get(), seconds, finished, null, null, null), page, finished);
             }
-            page.outcome(false, "Seed " + counterexample.seed() + " violates an invariant; shrunk in " + counterexample.attempts()
-                    + " runs:");
+            page.outcome(
+                    false,
+                    "Seed " + counterexample.seed() + " violates an invariant; shrunk in " + counterexample.attempts()
+                            + " runs:");
             List<String> violations = counterexample.outcome().violations().stream()
                     .map(Violation::toString)
                     .toList();

@@ -1,9 +1,8 @@
 package dev.grapevine.cli.sim;
-import java.util.function.Predicate;
-import dev.grapevine.sim.scenario.Ownership;
 
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.sim.scenario.Ownership;
 import dev.grapevine.sim.scenario.PropagationTrace;
 import dev.grapevine.sim.scenario.Scenario;
 import dev.grapevine.sim.scenario.ScenarioRun;
@@ -14,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +40,7 @@ final class ScenarioPage {
             Map.entry("joinedSeconds", "all joined, s after the last start"),
             Map.entry("convergedSeconds", "all views equal, s after the last fault"),
             Map.entry("ownedSeconds", "all keys owned, s after the last fault"),
-Map.entry("seedShare", "seed node's traffic during the joins, × mean"),
+            Map.entry("seedShare", "seed node's traffic during the joins, × mean"),
             Map.entry("stateDelaySeconds", "write visible on another node"),
             Map.entry("stateStaleSeconds", "age of the oldest missing update"),
             Map.entry("stateMeanStaleSeconds", "mean age of the oldest missing update, s"),
@@ -55,26 +55,30 @@ Map.entry("seedShare", "seed node's traffic during the joins, × mean"),
         Page page =
                 new Page(result.scenario() + ": " + Numbers.format(result.nodes()) + " nodes, seed " + result.seed());
         addVerdict(page, result);
-Ownership ownership = run.ownership();
-if (ownership == null) addMembership(page, result, run, timeline);
-else {
-OwnershipSection.addTo(page, result, run.scenario(), ownership);
-addTables(page, result, name -> name.equals("ownedSeconds") || name.startsWith("state"));
-page.text("--json also has the metrics of membership and traffic.");
-}
-page.text(Numbers.format(result.simulatedSeconds()) + " s simulated in " + Numbers.format(result.wallSeconds()) + " s: " + Numbers.format(result.simulatedSeconds() / result.wallSeconds()) + " times real time, " + Numbers.format(result.eventsPerSecond()) + " events per second");
-return page.reproduceWith(result.replay());
-}
+        Ownership ownership = run.ownership();
+        if (ownership == null) addMembership(page, result, run, timeline);
+        else {
+            OwnershipSection.addTo(page, result, run.scenario(), ownership);
+            addTables(page, result, name -> name.equals("ownedSeconds") || name.startsWith("state"));
+            page.text("--json also has the metrics of membership and traffic.");
+        }
+        page.text(Numbers.format(result.simulatedSeconds()) + " s simulated in " + Numbers.format(result.wallSeconds())
+                + " s: " + Numbers.format(result.simulatedSeconds() / result.wallSeconds()) + " times real time, "
+                + Numbers.format(result.eventsPerSecond()) + " events per second");
+        return page.reproduceWith(result.replay());
+    }
 
-private static void addVerdict(Page page, RunCommand.Result result) {
-for (String violation : result.violations()) page.outcome(false, "VIOLATED " + violation);
-if (!result.finished()) page.outcome(false, "Interrupted: the metrics cover only part of the run.");
-if (result.violations().isEmpty()) page.outcome(true, result.finished() ? "All invariants held." : "No violation so far.");
-}
+    private static void addVerdict(Page page, RunCommand.Result result) {
+        for (String violation : result.violations()) page.outcome(false, "VIOLATED " + violation);
+        if (!result.finished()) page.outcome(false, "Interrupted: the metrics cover only part of the run.");
+        if (result.violations().isEmpty())
+            page.outcome(true, result.finished() ? "All invariants held." : "No violation so far.");
+    }
 
-private static void addMembership(Page page, RunCommand.Result result, ScenarioRun run, @Nullable Timeline timeline) {
-addTables(page, result, name -> true);
-if (timeline != null) {
+    private static void addMembership(
+            Page page, RunCommand.Result result, ScenarioRun run, @Nullable Timeline timeline) {
+        addTables(page, result, name -> true);
+        if (timeline != null) {
             addPropagationCharts(page, timeline.propagationTrace(), run.scenario());
             page.histogram(
                     "Detection times",
@@ -84,7 +88,8 @@ if (timeline != null) {
                     BINS,
                     0);
             addLoadChart(page, timeline);
-            addTimeSeries(page, timeline); }
+            addTimeSeries(page, timeline);
+        }
     }
 
     private static void addTables(Page page, RunCommand.Result result, Predicate<String> isShown) {
@@ -95,7 +100,7 @@ if (timeline != null) {
         Map<String, Object> scalars = new LinkedHashMap<>();
         result.metrics().forEach((name, value) -> {
             if (!isShown.test(name)) return;
-if (value instanceof List<?> rows)
+            if (value instanceof List<?> rows)
                 days.addAll(rows.stream().map(ScenarioPage::formatRow).toList());
             else if (!(value instanceof Map<?, ?> map)) scalars.put(label(name), value == null ? "never" : value);
             else if (map.isEmpty() || Integer.valueOf(0).equals(map.get("count"))) return;

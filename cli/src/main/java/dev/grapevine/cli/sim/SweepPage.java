@@ -103,10 +103,18 @@ final class SweepPage {
                 + Numbers.count(result.points().size(), "combination") + ", "
                 + Numbers.count(result.completedRuns(), "run"));
         if (!result.finished()) page.outcome(false, "Interrupted: run the same command to resume.");
-        int failed = result.points().stream().mapToInt(point -> point.failures().size()).sum();
-if (failed > 0) page.outcome(false, failed + " of " + Numbers.count(result.completedRuns(), "run") + " failed; they are listed below.");
-else if (advice.isEmpty() && result.finished()) page.outcome(true, "No run failed. A recommendation needs two metrics, and the defaults among the settings that vary.");
-for (String recommendation : advice)
+        int failed = result.points().stream()
+                .mapToInt(point -> point.failures().size())
+                .sum();
+        if (failed > 0)
+            page.outcome(
+                    false,
+                    failed + " of " + Numbers.count(result.completedRuns(), "run") + " failed; they are listed below.");
+        else if (advice.isEmpty() && result.finished())
+            page.outcome(
+                    true,
+                    "No run failed. A recommendation needs two metrics, and the defaults among the settings that vary.");
+        for (String recommendation : advice)
             page.outcome(true, recommendation.substring(0, 1).toUpperCase(Locale.ROOT) + recommendation.substring(1));
         if (!frontier.isEmpty()) addCharts(page);
         addTable(page);

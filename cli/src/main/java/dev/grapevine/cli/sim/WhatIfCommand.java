@@ -144,31 +144,40 @@ public final class WhatIfCommand implements Callable<Integer> {
         Page page = new Page("What if: " + Numbers.count(result.nodes(), "recorded node") + ", "
                 + Numbers.format(result.simulatedNodes()) + " simulated");
         addVerdict(page, result.variants());
-if (!changes.isEmpty()) page.text("With " + Point.describe(changes));
+        if (!changes.isEmpty()) page.text("With " + Point.describe(changes));
         page.records("Comparison", result.variants());
         if (result.variants().stream().anyMatch(variant -> variant.detectionSeconds() == null))
             page.text("–: nothing crashed, or the run ended before all nodes detected it.");
         return page.text("Faults hit the same fraction of nodes as in the recording, but not the same nodes.");
     }
 
-private static void addVerdict(Page page, List<Variant> variants) {
-if (variants.size() < 3) {
-page.outcome(false, "Interrupted: there is nothing to compare.");
-return;
-}
-Variant before = variants.get(1);
-Variant after = variants.get(2);
-if (!after.failure().isEmpty()) page.outcome(false, "The run with the changes failed: " + after.failure());
-page.outcome(after.failure().isEmpty(), "With the changes: " + String.join(", ",
-compare("detection time", after.detectionSeconds(), before.detectionSeconds(), " s"),
-compare("traffic per node", after.bytesPerNodePerSecond(), before.bytesPerNodePerSecond(), " B/s"),
-compare("false positives", after.liveMembersFailed(), before.liveMembersFailed(), "")) + ".");
-}
+    private static void addVerdict(Page page, List<Variant> variants) {
+        if (variants.size() < 3) {
+            page.outcome(false, "Interrupted: there is nothing to compare.");
+            return;
+        }
+        Variant before = variants.get(1);
+        Variant after = variants.get(2);
+        if (!after.failure().isEmpty()) page.outcome(false, "The run with the changes failed: " + after.failure());
+        page.outcome(
+                after.failure().isEmpty(),
+                "With the changes: "
+                        + String.join(
+                                ", ",
+                                compare("detection time", after.detectionSeconds(), before.detectionSeconds(), " s"),
+                                compare(
+                                        "traffic per node",
+                                        after.bytesPerNodePerSecond(),
+                                        before.bytesPerNodePerSecond(),
+                                        " B/s"),
+                                compare("false positives", after.liveMembersFailed(), before.liveMembersFailed(), ""))
+                        + ".");
+    }
 
-private static String compare(String metric, @Nullable Double after, @Nullable Double before, String unit) {
-if (after == null) return metric + " unknown";
-String value = metric + " " + Numbers.format(after) + unit;
-if (before == null) return value;
-return value + (after.equals(before) ? " as before" : " instead of " + Numbers.format(before));
-}
+    private static String compare(String metric, @Nullable Double after, @Nullable Double before, String unit) {
+        if (after == null) return metric + " unknown";
+        String value = metric + " " + Numbers.format(after) + unit;
+        if (before == null) return value;
+        return value + (after.equals(before) ? " as before" : " instead of " + Numbers.format(before));
+    }
 }

@@ -1,5 +1,4 @@
 package dev.grapevine.cli.sim;
-import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,6 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -185,31 +185,45 @@ class ScenarioCommandTest {
                 .allMatch(line -> Double.parseDouble(line.substring(0, 12).trim()) <= 3);
     }
 
-@ParameterizedTest
-@CsvSource({"run FILE, All invariants held", "run FILE --set expect.converged-within=1ms, VIOLATED converged-within", "fuzz FILE --seeds 1, No invariant was violated", "epidemic --nodes 100 --runs 2, Every run reached all", "epidemic --nodes 1000 --runs 2 --exchange push --rumor feedback-counter:1, The update missed"})
-void aReportOpensWithTheVerdict(String options, String verdict) throws IOException {
-Path report = directory.resolve("out.html");
-run((options.replace("FILE", file(SMALL)) + " --report " + report).split(" "));
+    @ParameterizedTest
+    @CsvSource({
+        "run FILE, All invariants held",
+        "run FILE --set expect.converged-within=1ms, VIOLATED converged-within",
+        "fuzz FILE --seeds 1, No invariant was violated",
+        "epidemic --nodes 100 --runs 2, Every run reached all",
+        "epidemic --nodes 1000 --runs 2 --exchange push --rumor feedback-counter:1, The update missed"
+    })
+    void aReportOpensWithTheVerdict(String options, String verdict) throws IOException {
+        Path report = directory.resolve("out.html");
+        run((options.replace("FILE", file(SMALL)) + " --report " + report).split(" "));
 
-assertThat(out.toString().lines().toList().get(1)).startsWith(verdict);
-assertThat(report).content().containsPattern("</h1>\n<p class=.outcome \\w+.>" + verdict);
-}
+        assertThat(out.toString().lines().toList().get(1)).startsWith(verdict);
+        assertThat(report).content().containsPattern("</h1>\n<p class=.outcome \\w+.>" + verdict);
+    }
 
-private String ringThatLoses(int hosts) throws IOException {
-return file("nodes = 3, ring-expected-members = 3, duration = 50s, faults = [{ kind = power-off, at = 30s, hosts = %d }]".formatted(hosts));
-}
+    private String ringThatLoses(int hosts) throws IOException {
+        return file(
+                "nodes = 3, ring-expected-members = 3, duration = 50s, faults = [{ kind = power-off, at = 30s, hosts = %d }]"
+                        .formatted(hosts));
+    }
 
-@Test
-void aScenarioWithARingShowsItsOwnersAndTheFailoverTime() throws IOException {
-run("run", ringThatLoses(1));
+    @Test
+    void aScenarioWithARingShowsItsOwnersAndTheFailoverTime() throws IOException {
+        run("run", ringThatLoses(1));
 
-assertThat(out.toString()).containsPattern("Failover time: median [1-9][ .].* in 1 failover").containsPattern("30.0\\d +n\\d +stopped +33").contains("Owners at the end").doesNotContain("Membership events");
-}
+        assertThat(out.toString())
+                .containsPattern("Failover time: median [1-9][ .].* in 1 failover")
+                .containsPattern("30.0\\d +n\\d +stopped +33")
+                .contains("Owners at the end")
+                .doesNotContain("Membership events");
+    }
 
-@Test
-void aFailoverThatNeverEndsIsReported() throws IOException {
-run("run", ringThatLoses(2));
+    @Test
+    void aFailoverThatNeverEndsIsReported() throws IOException {
+        run("run", ringThatLoses(2));
 
-assertThat(out.toString()).contains("3 failovers did not finish", "lease ended").doesNotContain("Owners at the end");
-}
+        assertThat(out.toString())
+                .contains("3 failovers did not finish", "lease ended")
+                .doesNotContain("Owners at the end");
+    }
 }

@@ -160,6 +160,15 @@ class StarterIT {
     }
 
     @Test
+    void aKeyWhoseVariableIsMissingIsReportedAsNotSet() {
+        application
+                .withPropertyValues("grapevine.encryption-key=${NO_SUCH_KEY}")
+                .run(context -> assertThat(context.getStartupFailure())
+                        .rootCause()
+                        .hasMessageContaining("is not set: the variable NO_SUCH_KEY has no value"));
+    }
+
+    @Test
     void itWorksWithoutActuatorAndMicrometer() {
         application
                 .withClassLoader(new FilteredClassLoader(

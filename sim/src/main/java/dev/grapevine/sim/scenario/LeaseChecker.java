@@ -1,5 +1,4 @@
 package dev.grapevine.sim.scenario;
-import java.util.LinkedHashMap;
 
 import dev.grapevine.core.Effect;
 import dev.grapevine.ring.Assignment;
@@ -11,6 +10,7 @@ import dev.grapevine.ring.Slots;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -115,14 +115,16 @@ final class LeaseChecker implements Observer {
     }
 
     /** Returns the slots of each process that holds a lease and is not paused. */
-Map<Host, Slots> owners() {
-Map<Host, Slots> owners = new LinkedHashMap<>();
-for (Holder holder : running.values())
-if (holder.host.isRunning() && isLeased(holder) && !holder.owned.slots().isEmpty()) owners.put(holder.host, holder.owned.slots());
-return owners;
-}
+    Map<Host, Slots> owners() {
+        Map<Host, Slots> owners = new LinkedHashMap<>();
+        for (Holder holder : running.values())
+            if (holder.host.isRunning()
+                    && isLeased(holder)
+                    && !holder.owned.slots().isEmpty()) owners.put(holder.host, holder.owned.slots());
+        return owners;
+    }
 
-/** Returns whether every slot has an owner. */
+    /** Returns whether every slot has an owner. */
     boolean isFullyOwned() {
         return running.values().stream()
                         .filter(this::isLeased)

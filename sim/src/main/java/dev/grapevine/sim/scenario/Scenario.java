@@ -251,13 +251,15 @@ public final class Scenario {
         return durationNanos;
     }
 
-/** A fault that this seed has drawn. It starts and ends at once if it is instant or permanent. */
-public record FaultPeriod(String kind, double fromSeconds, double toSeconds) {}
+    /** A fault that this seed has drawn. It starts and ends at once if it is instant or permanent. */
+    public record FaultPeriod(String kind, double fromSeconds, double toSeconds) {}
 
-/** Returns when the faults happen. */
-public List<FaultPeriod> faultPeriods() {
-return faults.stream().map(fault -> new FaultPeriod(fault.kind(), fault.atNanos() / 1e9, fault.endsNanos() / 1e9)).toList();
-}
+    /** Returns when the faults happen. */
+    public List<FaultPeriod> faultPeriods() {
+        return faults.stream()
+                .map(fault -> new FaultPeriod(fault.kind(), fault.atNanos() / 1e9, fault.endsNanos() / 1e9))
+                .toList();
+    }
 
     private static Config parse(String source, String text, Map<String, String> settings) {
         ConfigParseOptions options = ConfigParseOptions.defaults().setOriginDescription(source);

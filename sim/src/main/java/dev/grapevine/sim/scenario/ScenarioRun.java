@@ -42,7 +42,7 @@ public final class ScenarioRun {
     private final DeliveryChecker deliveries;
     private final @Nullable LeaseChecker leases;
     private final Ownership ownership = new Ownership();
-private final DailyUsage days;
+    private final DailyUsage days;
     private final @Nullable PacketCapture capture;
     private long bytesBeforeLastMinute;
     private long settledBytes;
@@ -148,9 +148,11 @@ private final DailyUsage days;
     }
 
     /** Returns the history of the ring; null if the scenario has none. */
-public @Nullable Ownership ownership() { return leases == null ? null : ownership; }
+    public @Nullable Ownership ownership() {
+        return leases == null ? null : ownership;
+    }
 
-Simulation simulation() {
+    Simulation simulation() {
         return sim;
     }
 
@@ -231,8 +233,10 @@ Simulation simulation() {
         Map<String, Object> events = new LinkedHashMap<>();
         runMetrics.events().forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
         metrics.put("memberEvents", events);
-        if (leases != null) { ownership.addMetrics(metrics);
-metrics.put("ownedSeconds", ownedAtNanos < 0 ? null : (ownedAtNanos - lastFaultNanos) / 1e9); }
+        if (leases != null) {
+            ownership.addMetrics(metrics);
+            metrics.put("ownedSeconds", ownedAtNanos < 0 ? null : (ownedAtNanos - lastFaultNanos) / 1e9);
+        }
         if (!scenario.writes.isEmpty()) {
             metrics.putAll(state.metrics());
             metrics.put(
@@ -339,7 +343,7 @@ metrics.put("ownedSeconds", ownedAtNanos < 0 ? null : (ownedAtNanos - lastFaultN
                 && sinceQuiet(now) > 0
                 && state.isConverged(ScenarioRun::isMember)) stateConvergedAtNanos = now;
         if (leases != null) ownership.sample(now, leases.owners());
-if (leases != null && ownedAtNanos < 0 && now > lastFaultNanos && leases.isFullyOwned()) ownedAtNanos = now;
+        if (leases != null && ownedAtNanos < 0 && now > lastFaultNanos && leases.isFullyOwned()) ownedAtNanos = now;
         boolean joining = joinedAtNanos < 0 && now >= lastStartNanos;
         boolean healing = now > lastFaultNanos && convergedAtNanos < 0;
         if (!joining && !healing || !viewsAreEqual()) return;

@@ -11,6 +11,7 @@ import dev.grapevine.agent.Agent;
 import dev.grapevine.agent.Settings;
 import dev.grapevine.cli.Main;
 import dev.grapevine.system.Conditions;
+import dev.grapevine.system.NodeLog;
 import dev.grapevine.tls.PemTlsProvider;
 import dev.grapevine.transport.EncryptionMode;
 import java.io.IOException;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.event.Level;
 
 @Timeout(180)
 class MutualTlsIT {
@@ -116,7 +118,7 @@ class MutualTlsIT {
         TlsOptions rules = tls("a").memberName("spiffe://test/{name}")
                 .allow(fault.equals("not allowed") ? "spiffe://test/a" : "spiffe://test/*");
         Grapevine.Builder other = Grapevine.builder(fault.equals("other name") ? "c" : "b");
-        try (Warnings log = new Warnings()) {
+        try (NodeLog log = new NodeLog(Level.WARN)) {
             Grapevine a = start(Grapevine.builder("a").tls(rules));
             Grapevine b = start(
                     fault.equals("shared key") ? other.encryptionKey(new byte[32]) : other.tls(tls("b", trusted)));

@@ -1,4 +1,4 @@
-package dev.grapevine.system.tls;
+package dev.grapevine.system;
 
 import dev.grapevine.Grapevine;
 import java.io.ByteArrayOutputStream;
@@ -7,15 +7,16 @@ import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.spi.LocationAwareLogger;
+import org.slf4j.event.Level;
 
-/** Captures the warnings of the nodes in this process, which the tests otherwise suppress. */
-final class Warnings implements AutoCloseable {
+/** Captures the log of the nodes in this process, which the tests otherwise suppress. */
+public final class NodeLog implements AutoCloseable {
     private final ByteArrayOutputStream log = new ByteArrayOutputStream();
     private final PrintStream stderr = System.err;
-    private final int level = swapLevel(LocationAwareLogger.WARN_INT);
+    private final int level;
 
-    Warnings() {
+    public NodeLog(Level lowest) {
+        level = swapLevel(lowest.toInt());
         System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
     }
 
@@ -33,7 +34,7 @@ final class Warnings implements AutoCloseable {
         }
     }
 
-    String text() {
+    public String text() {
         return log.toString(StandardCharsets.UTF_8);
     }
 
