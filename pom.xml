@@ -103,9 +103,11 @@
     <palantir-java-format.version>2.101.0</palantir-java-format.version>
     <!-- Programs from conda-forge that tests run against: scripts/conda-program -->
     <actionlint.version>1.7.12</actionlint.version>
+    <bubblewrap.version>0.11.1</bubblewrap.version>
     <consul.version>1.7.3</consul.version>
     <coredns.version>1.8.4</coredns.version>
     <etcd.version>3.4.16</etcd.version>
+    <kubernetes-helm.version>4.2.0</kubernetes-helm.version>
     <kubernetes-server.version>1.34.3</kubernetes-server.version>
     <postgresql.version>18.6</postgresql.version>
     <nomad.version>1.11.3</nomad.version>
