@@ -22,17 +22,20 @@ final class ArbiterCalls {
     private final String cluster;
     private final Driver driver;
     private final BlockingCalls blocking;
+    private final Meters meters;
     private final Map<String, Semaphore> permits = new ConcurrentHashMap<>(); // by ring
 
-    ArbiterCalls(Arbiter arbiter, String cluster, Driver driver, BlockingCalls blocking) {
+    ArbiterCalls(Arbiter arbiter, String cluster, Driver driver, BlockingCalls blocking, Meters meters) {
         this.arbiter = arbiter;
         this.description = "the arbiter " + arbiter;
         this.cluster = cluster;
         this.driver = driver;
         this.blocking = blocking;
+        this.meters = meters;
     }
 
     void start(CallArbiter call) {
+        long startNanos = meters.start();
         CompletableFuture<ArbiterResult> result = driver.promise();
         Semaphore permit = permits.computeIfAbsent(call.ring(), ring -> new Semaphore(MAX_CALLS_PER_RING));
         Thread thread = !permit.tryAcquire()
@@ -47,6 +50,12 @@ final class ArbiterCalls {
                         outcome -> {
                             if (outcome.equals(timedOut) && thread != null) thread.interrupt();
                             driver.submit(() -> outcome, done -> {});
+                            String failure = outcome.equals(timedOut) ? Meters.TIMED_OUT : Meters.FAILED;
+                            meters.stop(
+                                    Metric.ARBITER_CALLS,
+                                    startNanos,
+                                    call.ring(),
+                                    outcome.error().isEmpty() ? Meters.OK : failure);
                         },
                         driver.executor());
     }

@@ -6,7 +6,6 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.GossipMode;
-import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.management.Management;
@@ -98,6 +97,7 @@ public final class Grapevine implements AutoCloseable {
     private final RingRegistry rings;
     private final LocalManagement management;
     private final SeedDiscovery discovery;
+    private final Meters meters;
     final HealthMonitor health;
     private final Object lock = new Object();
     private final GracefulLeave gracefulLeave;
@@ -124,8 +124,10 @@ public final class Grapevine implements AutoCloseable {
             NodeResources resources,
             ListenerRegistry listeners,
             SeedDiscovery discovery,
+            Meters meters,
             NodeConfig config) {
         this.discovery = discovery;
+        this.meters = meters;
         this.name = name;
         this.machine = machine;
         this.driver = driver;
@@ -133,7 +135,7 @@ public final class Grapevine implements AutoCloseable {
         this.resources = resources;
         this.listeners = listeners;
         this.decodingFailures = new DecodingFailures(name, driver, listeners, this::members);
-        this.replica = new Replica(name, driver, machine.state(), listeners);
+        this.replica = new Replica(name, driver, machine.state(), listeners, meters);
         this.state = new ReplicatedState(replica, resources.store(), decodingFailures);
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
         this.rings = new RingRegistry(
@@ -142,13 +144,18 @@ public final class Grapevine implements AutoCloseable {
                 resources.store(),
                 config.arbiter == null
                         ? null
-                        : new ArbiterCalls(config.arbiter, config.cluster, driver, discovery.blocking()));
+                        : new ArbiterCalls(config.arbiter, config.cluster, driver, discovery.blocking(), meters));
         FailingOperations operations = new FailingOperations(driver::machineNanos);
         router.reportOutcomesTo(operations);
-        RpcDispatcher handlers =
-                new RpcDispatcher(driver, rings, machine.settings().protocols().bufferBytes());
+        RpcDispatcher handlers = new RpcDispatcher(
+                driver, rings, meters, machine.settings().protocols().bufferBytes());
         this.topics = new PublishBuffer(
-                name, driver, router, operations, machine.settings().protocols().bufferBytes());
+                name,
+                driver,
+                router,
+                meters,
+                operations,
+                machine.settings().protocols().bufferBytes());
         this.gracefulLeave = new GracefulLeave(
                 name,
                 driver,
@@ -167,7 +174,9 @@ public final class Grapevine implements AutoCloseable {
         this.management = new LocalManagement(this, machine, replica, rings, topics, config);
         InspectionHandler inspections =
                 new InspectionHandler(this, driver, executor, management, machine.settings(), config.inspectable);
-        
+
+        meters.add(new NodeMetrics(this, driver, listeners, router.health(), decodingFailures));
+        meters.add(samples -> rings.addMetrics(meters.downMembers(), samples));
         router.setInternalHandler(event -> {
             if (event instanceof RequestReceived received && received.handler().equals(RpcProtocol.MANAGEMENT_HANDLER))
                 inspections.onPeerRequest(received);
@@ -566,7 +575,7 @@ public final class Grapevine implements AutoCloseable {
             TopicId.checkName(name);
             RejectedException.throwIfClosed(driver, "open topic " + name);
         }
-        return new Topic<>(driver, listeners, topics, openTopics.open(name, options), checked);
+        return new Topic<>(driver, listeners, meters, topics, openTopics.open(name, options), checked);
     }
 
     /**
@@ -577,7 +586,7 @@ public final class Grapevine implements AutoCloseable {
         Objects.requireNonNull(listener, "listener must not be null");
         TopicId id = new TopicId(topic, TopicOptions.DEFAULT);
         CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", topic, decodingFailures);
-        return new Topic<>(driver, listeners, topics, id, checked).onMessage(listener);
+        return new Topic<>(driver, listeners, meters, topics, id, checked).onMessage(listener);
     }
 
     /**
@@ -638,20 +647,15 @@ public final class Grapevine implements AutoCloseable {
 
     /**
      * Returns a snapshot of the node's counters and gauges by name, such as {@code udp_packets_out}, {@code
-     * members_failed} and {@code local_health}. Intended to be polled by a metrics library.
+     * members_failed} and {@code local_health}. Latencies, and values by ring, method and so on, are only in {@link #meters}.
      */
     public Map<String, Long> metrics() {
-        Map<String, Long> metrics = driver.metrics();
-        listeners.addTo(metrics);
-        metrics.put("decoding_failures", decodingFailures.count());
-        NodeMetrics.collectHealth(health(), metrics);
-        PeerIdentity identity = router.health().identity();
-        if (identity != null)
-            metrics.put("certificate_remaining_millis", identity.notAfterMillis() - driver.epochMillis());
-        return driver.read(() -> {
-            NodeMetrics.collect(machine, metrics);
-            return metrics;
-        });
+        return NodeMetrics.flatten(meters);
+    }
+
+    /** Returns all metrics with their tags, for a metrics library. */
+    public Meters meters() {
+        return meters;
     }
 
     /**
@@ -741,6 +745,7 @@ public final class Grapevine implements AutoCloseable {
         replica.writes().stopAccepting();
         driver.close();
         resources.release();
+        meters.close();
     }
 
     @Override

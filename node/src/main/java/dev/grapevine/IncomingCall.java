@@ -21,7 +21,7 @@ final class IncomingCall {
     private final RequestReceived received;
     private final Driver driver;
     private final AtomicBoolean responded = new AtomicBoolean();
-    private final CompletableFuture<Void> ended; // with the response, or at the deadline
+    private final CompletableFuture<RpcStatus> ended; // with the response, or at the deadline
 
     IncomingCall(RequestReceived received, Driver driver) {
         this.received = received;
@@ -60,6 +60,7 @@ final class IncomingCall {
         }
         if (!responded.compareAndSet(false, true)) return cannotRespond(RejectionReason.CONFLICT, "already responded");
         boolean isLate = driver.machineNanos() >= received.deadlineNanos();
+        if (isLate) ended.complete(RpcStatus.TIMED_OUT);
         send(RpcStatus.OK, bytes.clone());
         if (driver.closed().isDone()) return cannotRespond(RejectionReason.CLOSED, "the node is closed");
         if (isLate) return cannotRespond(RejectionReason.EXPIRED, "its deadline has passed");
@@ -78,7 +79,9 @@ final class IncomingCall {
         if (ended.isDone()) action.run();
         else
             ended.completeOnTimeout(
-                            null, Math.max(0, received.deadlineNanos() - driver.machineNanos()), TimeUnit.NANOSECONDS)
+                            RpcStatus.TIMED_OUT,
+                            Math.max(0, received.deadlineNanos() - driver.machineNanos()),
+                            TimeUnit.NANOSECONDS)
                     .thenRun(action);
     }
 
@@ -101,6 +104,12 @@ final class IncomingCall {
     // read.
     private void send(RpcStatus status, byte[] payload) {
         driver.submit(() -> new RpcCommand.Respond(received, status, payload), outcome -> {});
-        ended.complete(null);
+        ended.complete(status);
+    }
+
+    /** Returns how it has ended, as the tag of a metric. */
+    String outcome() {
+        RpcStatus status = ended.getNow(RpcStatus.TIMED_OUT);
+        return status == RpcStatus.OK ? Meters.OK : Meters.tag(status);
     }
 }

@@ -138,4 +138,9 @@ final class ListenerQueue implements ListenerRegistry.Queue {
         if (running && !(queue.isEmpty() && coalesced.isEmpty())) idleSeconds++;
         return idleSeconds;
     }
+
+    @Override
+    public synchronized long queuedBytes() {
+        return queuedBytes;
+    }
 }

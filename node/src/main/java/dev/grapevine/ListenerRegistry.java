@@ -36,6 +36,8 @@ final class ListenerRegistry implements NodeHealth.Check {
         /** Queues an event. Returns false if it was dropped. */
         boolean offer(Event event);
 
+        long queuedBytes();
+
         /** Counts a second, and returns for how many the listener has kept events waiting without taking one. */
         int countIdleSecond();
     }
@@ -257,5 +259,15 @@ final class ListenerRegistry implements NodeHealth.Check {
     synchronized void addTo(Map<String, Long> metrics) {
         metrics.merge("events", queued, Long::sum);
         metrics.merge("events_lost", dropped, Long::sum);
+    }
+
+    long queuedBytes() {
+        List<Subscriber> all = new ArrayList<>(subscribers);
+        synchronized (this) {
+            byTopic.values().forEach(all::addAll);
+        }
+        return all.stream()
+                .mapToLong(subscriber -> subscriber.queue().queuedBytes())
+                .sum();
     }
 }

@@ -162,10 +162,12 @@ final class NodeLauncher {
             if (config.inspectable) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
             if (store != null) store.onError(driver::reportDiskError);
             NodeResources resources = new NodeResources(config.name, store, recorder);
-            SeedDiscovery discovery = new SeedDiscovery(config, binding.isSimulated(), machine, driver, router);
+            Meters meters = new Meters(driver, machine);
+            if (store != null) store.reportTo(meters);
+            SeedDiscovery discovery = new SeedDiscovery(config, binding.isSimulated(), machine, driver, router, meters);
             health.explainNotJoined(discovery::problems);
-            Grapevine node =
-                    new Grapevine(config.name, machine, driver, router, resources, listeners, discovery, config);
+            Grapevine node = new Grapevine(
+                    config.name, machine, driver, router, resources, listeners, discovery, meters, config);
             if (lookup != null) lookup.watch(node::isClosed, driver::post);
             else if (config.advertised == null && binding.addresses().size() > 1)
                 driver.post(new MemberCommand.SetListenAddresses(binding.addresses()));

@@ -196,6 +196,11 @@ final class NodeStore implements AutoCloseable, NodeHealth.Check {
         log.onError(listener);
     }
 
+    void reportTo(Meters meters) {
+        log.onFsync(nanos -> meters.record(Metric.DISK_FSYNCS, nanos / 1e9));
+        meters.add(samples -> samples.add(Metric.DISK_QUEUE_RECORDS.of(log.queuedRecords())));
+    }
+
     /** Returns a future that completes when all earlier events are fsynced. */
     CompletableFuture<Void> flush() {
         return log.flush();

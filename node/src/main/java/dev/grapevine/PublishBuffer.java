@@ -55,16 +55,29 @@ final class PublishBuffer {
     private boolean isSweepScheduled;
     private byte[] spare = NO_BYTES;
     private long waitingBytes;
+    private long rejected;
     private long nextLogNanos = Long.MIN_VALUE;
     private boolean isLeaving;
 
     /** @param bufferBytes the limit of one topic's waiting messages */
-    PublishBuffer(String node, Driver driver, EventRouter router, FailingOperations operations, long bufferBytes) {
+    PublishBuffer(
+            String node,
+            Driver driver,
+            EventRouter router,
+            Meters meters,
+            FailingOperations operations,
+            long bufferBytes) {
         this.operations = operations;
         this.node = node;
         this.driver = driver;
         this.router = router;
         this.bufferBytes = bufferBytes;
+        meters.add(this::addMetrics);
+    }
+
+    private synchronized void addMetrics(List<Meters.Sample> samples) {
+        samples.add(Metric.TOPIC_PUBLISH_QUEUE_BYTES.of(waitingBytes));
+        samples.add(Metric.TOPIC_MESSAGES_REJECTED.of(rejected));
     }
 
     /** Returns the outbox of a topic. Whoever keeps it continues the topic's numbering even after a {@link #sweep}. */
@@ -161,7 +174,9 @@ final class PublishBuffer {
                         + " bytes on this topic); wait until earlier messages are accepted");
     }
 
-    private CompletableFuture<Topic.Publication> reject(TopicOutbox topic, RejectionReason reason, String why) {
+    private synchronized CompletableFuture<Topic.Publication> reject(
+            TopicOutbox topic, RejectionReason reason, String why) {
+        rejected++;
         return driver.failed(new RejectedException(reason, "cannot publish to " + topic.id.name() + ": " + why));
     }
 
@@ -239,6 +254,7 @@ final class PublishBuffer {
         }
         topic.waitingBytes -= batch.reservedBytes;
         waitingBytes -= batch.reservedBytes;
+        if (outcome instanceof Throwable) rejected += batch.waiters.size();
         if (outcome instanceof Throwable && topic.waitingBytes == 0) topic.nextSequence = batch.firstSequence;
         submitIfFirst(topic);
     }

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, WriteBuffer writes) {
     private static final int WRITES_PER_PART = 1000;
 
-    Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners) {
-        this(owner, driver, machine, listeners, new WriteBuffer(driver, machine));
+    Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, Meters meters) {
+        this(owner, driver, machine, listeners, new WriteBuffer(driver, machine, meters));
     }
 
     /** Returns the store, which may lack accepted writes. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
@@ -208,7 +208,7 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         try {
             updates.forEach(StateCommand.Write::check);
         } catch (CommandRejectedException e) {
-            return driver.failed(new RejectedException(e.reason(), e.getMessage()));
+            return writes.reject(e);
         }
         return addAll(updates);
     }
@@ -236,7 +236,7 @@ record Replica(String owner, Driver driver, StateReplica machine, ListenerRegist
         try {
             update.check();
         } catch (CommandRejectedException e) {
-            return driver.failed(new RejectedException(e.reason(), e.getMessage()));
+            return writes.reject(e);
         }
         return writes.add(key, update);
     }

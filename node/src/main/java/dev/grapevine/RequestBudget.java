@@ -14,6 +14,7 @@ final class RequestBudget {
     private final FairShare<Owner> shares = new FairShare<>();
     private final long capacityBytes;
     private final long overheadBytes;
+    private int requests;
 
     /** @param overheadBytes what a request counts for besides its payload */
     RequestBudget(long capacityBytes, long overheadBytes) {
@@ -26,14 +27,20 @@ final class RequestBudget {
         Owner owner = new Owner(member, handler);
         if (!shares.fits(owner, overheadBytes + payloadBytes, capacityBytes)) return false;
         shares.add(owner, overheadBytes + payloadBytes);
+        requests++;
         return true;
     }
 
     synchronized void release(String member, String handler, int payloadBytes) {
+        requests--;
         shares.remove(new Owner(member, handler), overheadBytes + payloadBytes);
     }
 
     synchronized long heldBy(String member, String handler) {
         return shares.heldBy(new Owner(member, handler));
+    }
+
+    synchronized int requests() {
+        return requests;
     }
 }

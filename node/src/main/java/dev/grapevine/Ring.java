@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -253,5 +254,19 @@ public final class Ring {
 
     RingListeners listeners() {
         return listeners;
+    }
+
+    void addMetrics(Set<String> down, List<Meters.Sample> samples) {
+        State now = state;
+        samples.add(Metric.RING_OWNED.of(
+                isValid(now) ? (double) now.ring.owned().slots().size() / Slots.COUNT : 0, name));
+        samples.add(Metric.RING_REVOCATIONS.of(now.ring.revocation(), name));
+        double total = 0;
+        double lost = 0;
+        for (OwnerTable.Participant owner : table().participants()) {
+            total += owner.weight();
+            if (down.contains(owner.name())) lost += owner.weight();
+        }
+        samples.add(Metric.RING_UNOWNED.of(total == 0 ? 1 : lost / total, name));
     }
 }

@@ -217,4 +217,8 @@ final class RingRegistry implements NodeHealth.Check {
                     .completeOnTimeout(null, HANDOFF_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         return handOff;
     }
+
+    void addMetrics(Set<String> down, List<Meters.Sample> samples) {
+        for (Ring ring : rings.values()) ring.addMetrics(down, samples);
+    }
 }

@@ -10,10 +10,12 @@ import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -25,17 +27,31 @@ final class RpcDispatcher {
     private final Driver driver;
 
     private final RingRegistry rings;
+    private final Meters meters;
+    private final LongAdder shed = new LongAdder();
     private final Map<String, RpcHandler> handlers = new ConcurrentHashMap<>();
     private final RequestBudget outgoing;
     private final RequestBudget incoming;
 
     /** @param bufferBytes see {@link dev.grapevine.stack.ProtocolSettings#bufferBytes} */
-    RpcDispatcher(Driver driver, RingRegistry rings, long bufferBytes) {
+    RpcDispatcher(Driver driver, RingRegistry rings, Meters meters, long bufferBytes) {
         this.outgoing = new RequestBudget(2 * bufferBytes, OUTGOING_OVERHEAD_BYTES);
         this.incoming = new RequestBudget(2 * bufferBytes, INCOMING_OVERHEAD_BYTES);
         this.driver = driver;
 
         this.rings = rings;
+        this.meters = meters;
+        meters.add(this::addMetrics);
+    }
+
+    private void addMetrics(List<Meters.Sample> samples) {
+        samples.add(Metric.RPC_CLIENT_PENDING.of(outgoing.requests()));
+        samples.add(Metric.RPC_SERVER_PENDING.of(incoming.requests()));
+        samples.add(Metric.RPC_SERVER_SHED.of(shed.sum()));
+    }
+
+    Meters meters() {
+        return meters;
     }
 
     /**
@@ -45,17 +61,24 @@ final class RpcDispatcher {
     <R> CompletableFuture<Response<R>> request(
             String member, String handler, String key, byte[] payload, Duration timeout, Function<byte[], R> decoder) {
         int bytes = payload.length;
-        if (!outgoing.tryAcquire(member, handler, bytes))
+        // A dependent stage would slow down a caller that blocks. Attempts for a key are timed together, by RpcMethod.
+        long startNanos = key.isEmpty() ? meters.start() : Meters.NOT_TIMED;
+        if (!outgoing.tryAcquire(member, handler, bytes)) {
+            record(handler, startNanos, Meters.tag(RejectionReason.OVERLOADED));
             return failed(new RejectedException(
                     RejectionReason.OVERLOADED, RpcProtocol.queueFull(member, outgoing.heldBy(member, handler))));
+        }
         int depth = RequestDepth.current(); // dependent stages continue the chain
         boolean wasOpen = !driver.closed().isDone();
         CompletableFuture<Response<R>> response = driver.promise();
         Consumer<Object> completion = outcome -> {
             outgoing.release(member, handler, bytes);
             try {
-                response.complete(new Response<>(member, decoder.apply(payloadOf(outcome, member, handler, wasOpen))));
+                R value = decoder.apply(payloadOf(outcome, member, handler, wasOpen));
+                record(handler, startNanos, Meters.OK);
+                response.complete(new Response<>(member, value));
             } catch (Throwable e) {
+                record(handler, startNanos, Meters.outcome(e));
                 response.completeExceptionally(e instanceof CompletionException ? e : new CompletionException(e));
             }
         };
@@ -64,6 +87,10 @@ final class RpcDispatcher {
                 response,
                 outcome -> RequestDepth.run(depth, () -> completion.accept(outcome)));
         return response;
+    }
+
+    private void record(String handler, long startNanos, String outcome) {
+        if (startNanos != Meters.NOT_TIMED) meters.stop(Metric.RPC_CLIENT_REQUESTS, startNanos, handler, outcome);
     }
 
     /** Returns the future of a request that was not sent. */
@@ -91,7 +118,7 @@ final class RpcDispatcher {
     }
 
     Subscription register(String name, ConcurrencyLimit limit, Consumer<IncomingCall> consumer) {
-        RpcHandler handler = new RpcHandler(driver, rings, incoming, limit, consumer);
+        RpcHandler handler = new RpcHandler(driver, rings, meters, shed, incoming, limit, consumer);
         RejectedException.throwIfClosed(driver, "register handler " + name);
         if (handlers.putIfAbsent(name, handler) != null)
             throw new RejectedException(RejectionReason.CONFLICT, "a handler named " + name + " is already registered");

@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.runtime.Driver;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 final class RpcHandler {
     private final Driver driver;
     private final RingRegistry rings;
+    private final Meters meters;
+    private final LongAdder shed;
     private final RequestBudget budget;
     private final Consumer<IncomingCall> handler;
     private final RequestScheduler scheduler;
@@ -18,11 +21,15 @@ final class RpcHandler {
     RpcHandler(
             Driver driver,
             RingRegistry rings,
+            Meters meters,
+            LongAdder shed,
             RequestBudget budget,
             ConcurrencyLimit limit,
             Consumer<IncomingCall> handler) {
         this.driver = driver;
         this.rings = rings;
+        this.meters = meters;
+        this.shed = shed;
         this.budget = budget;
         this.handler = handler;
         scheduler = new RequestScheduler(limit, driver::machineNanos, this::start, this::shed);
@@ -31,7 +38,7 @@ final class RpcHandler {
     /** Called on the event loop. */
     void onRequestReceived(RequestReceived request) {
         if (budget.tryAcquire(request.sender(), request.handler(), request.payload().length)) scheduler.add(request);
-        else new IncomingCall(request, driver).reject(RpcStatus.BUSY);
+        else reject(request, RpcStatus.BUSY);
     }
 
     /** Rejects the requests that have not started, when their turn comes. */
@@ -41,7 +48,7 @@ final class RpcHandler {
 
     private void shed(RequestReceived request) {
         release(request);
-        new IncomingCall(request, driver).reject(RpcStatus.BUSY);
+        reject(request, RpcStatus.BUSY);
     }
 
     private void start(RequestScheduler.Task task) {
@@ -58,12 +65,13 @@ final class RpcHandler {
 
     private void skip(RequestScheduler.Task task, RpcStatus status) {
         release(task.request);
-        new IncomingCall(task.request, driver).reject(status);
+        reject(task.request, status);
         task.onReturned();
         task.onEnded(false);
     }
 
     private void handle(RequestScheduler.Task task, @Nullable Ring ring) {
+        long startNanos = meters.start();
         IncomingCall call = new IncomingCall(task.request, driver);
         if (ring != null) ring.listeners().enter();
         try {
@@ -81,11 +89,18 @@ final class RpcHandler {
                 if (ring != null) ring.endRequest(task.request.key());
                 release(task.request);
                 task.onEnded(true);
+                if (meters.isObserved())
+                    meters.stop(Metric.RPC_SERVER_REQUESTS, startNanos, task.request.handler(), call.outcome());
             });
         }
     }
 
     private void release(RequestReceived request) {
         budget.release(request.sender(), request.handler(), request.payload().length);
+    }
+
+    private void reject(RequestReceived request, RpcStatus status) {
+        if (status == RpcStatus.BUSY) shed.increment();
+        new IncomingCall(request, driver).reject(status);
     }
 }

@@ -120,7 +120,15 @@ public final class RpcMethod<Q, R> {
         Ring.checkKey(key);
         long nanos = Waits.toNanos(timeout);
         RpcProtocol.checkTimeout(nanos);
-        return send(key, request, payload -> decode(key, ownerRequests.send(name, key, payload.clone(), nanos)));
+        return send(
+                key,
+                request,
+                payload -> dispatcher
+                        .meters()
+                        .time(
+                                Metric.RPC_CLIENT_REQUESTS,
+                                () -> decode(key, ownerRequests.send(name, key, payload.clone(), nanos)),
+                                name));
     }
 
     /** Like {@link #requestOwner(String, Object, Duration)}, with a timeout of 10 seconds. */
@@ -134,6 +142,7 @@ public final class RpcMethod<Q, R> {
         try {
             RpcProtocol.checkPayload("request", payload);
         } catch (CommandRejectedException e) {
+            dispatcher.meters().record(Metric.RPC_CLIENT_REQUESTS, 0, name, Meters.tag(e.reason()));
             return dispatcher.failed(new RejectedException(e));
         }
         return sender.apply(payload);

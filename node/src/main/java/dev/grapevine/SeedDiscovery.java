@@ -45,7 +45,13 @@ final class SeedDiscovery implements SeedPoller.Host, NodeHealth.Check {
     private volatile boolean isUnready;
     private @Nullable ProvideSeeds submitted; // guarded by this
 
-    SeedDiscovery(NodeConfig config, boolean isSimulated, NodeMachine machine, Driver driver, EventRouter router) {
+    SeedDiscovery(
+            NodeConfig config,
+            boolean isSimulated,
+            NodeMachine machine,
+            Driver driver,
+            EventRouter router,
+            Meters meters) {
         this.cluster = config.cluster;
         this.name = config.name;
         this.coldStartTimeoutNanos = TimeUnit.NANOSECONDS.convert(config.coldStartTimeout);
@@ -56,9 +62,10 @@ final class SeedDiscovery implements SeedPoller.Host, NodeHealth.Check {
         this.router = router;
         this.log = isSimulated ? NOPLogger.NOP_LOGGER : LoggerFactory.getLogger(Grapevine.class);
         this.pollers = config.seedProviders.stream()
-                .map(provider -> new SeedPoller(provider, name, driver, this, log))
+                .map(provider -> new SeedPoller(provider, name, driver, this, meters, log))
                 .toList();
         if (pollers.isEmpty()) return;
+        meters.add(samples -> samples.add(Metric.SEEDS_LISTED.of(listedSeeds())));
         router.onJoinOrFailure(() -> pollers.forEach(SeedPoller::pollSoon));
         onAnswer(); // from now on the node does not look like one without seeds
     }
@@ -195,5 +202,9 @@ final class SeedDiscovery implements SeedPoller.Host, NodeHealth.Check {
 
     BlockingCalls blocking() {
         return blocking;
+    }
+
+    private synchronized int listedSeeds() {
+        return submitted == null ? 0 : submitted.seeds().size();
     }
 }

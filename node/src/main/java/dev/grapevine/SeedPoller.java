@@ -49,6 +49,7 @@ final class SeedPoller {
     private final long intervalNanos;
     private final Driver driver;
     private final Host host;
+    private final Meters meters;
     private final Logger log;
     private final List<CompletableFuture<Void>> calls = new ArrayList<>(); // guarded by this, like those below
     private @Nullable Context lastContext;
@@ -62,7 +63,7 @@ final class SeedPoller {
     private volatile boolean isCurrent;
     private volatile @Nullable String problem = NO_ANSWER;
 
-    SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, Logger log) {
+    SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, Meters meters, Logger log) {
         this.provider = provider;
         this.nodeName = nodeName;
         this.description = "the seed provider " + provider.toString().replaceFirst("\\$\\$Lambda.*", "");
@@ -70,6 +71,7 @@ final class SeedPoller {
                 Math.min(TimeUnit.NANOSECONDS.convert(provider.pollInterval()), Long.MAX_VALUE / (4 * MAX_INTERVALS));
         this.driver = driver;
         this.host = host;
+        this.meters = meters;
         this.log = log;
     }
 
@@ -125,6 +127,7 @@ final class SeedPoller {
             lastContext = context;
             isPollDue = false;
         }
+        long startNanos = meters.start();
         Thread thread = mayCall ? host.spawn(() -> call(context, answer, returned)) : null;
         answer.copy()
                 .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -140,6 +143,10 @@ final class SeedPoller {
                             else if (error != null) report("failed: " + BlockingCalls.describe(error.getCause()));
                             else onAnswer(found);
                             host.onAnswer();
+                            meters.stop(
+                                    Metric.SEED_POLLS,
+                                    startNanos,
+                                    isCurrent ? Meters.OK : isLate ? Meters.TIMED_OUT : Meters.FAILED);
                         },
                         driver.executor());
     }

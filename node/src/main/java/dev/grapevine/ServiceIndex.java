@@ -95,4 +95,10 @@ final class ServiceIndex {
             if (instances.name.equals(name)) return instances;
         return null;
     }
+
+    synchronized void addMetrics(List<Meters.Sample> samples) {
+        for (List<Instances> spellings : byName.values())
+            for (Instances instances : spellings)
+                samples.add(Metric.SERVICE_INSTANCES.of(instances.owners.size(), instances.name));
+    }
 }

@@ -11,13 +11,14 @@ import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateEvent.Changed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -75,7 +76,8 @@ public final class ServiceRegistry {
     private final NodeState<String> state;
     private final NodeState<String> registrations; // by id
     private final ServiceReaper reaper;
-    private final Map<String, Ref> registered = new HashMap<>(); // this process's services by id; guarded by itself
+    private final Map<String, Service> registered =
+            new ConcurrentHashMap<>(); // this process's services by id; changed under its lock
     private final Map<String, NodeHealth.Reason> rejections = new ConcurrentSkipListMap<>(); // by id
     private volatile @Nullable String firstName;
     private boolean hasSetNodeChecks; // guarded by registered
@@ -101,6 +103,7 @@ public final class ServiceRegistry {
         node.onMember(this::memberChanged);
         for (Member member : node.members()) refreshAll(member.name());
         reaper.registerHandler();
+        node.meters().add(this::addMetrics);
         node.addHealthCheck(() -> List.copyOf(rejections.values()));
     }
 
@@ -153,11 +156,12 @@ public final class ServiceRegistry {
     private CompletableFuture<WriteResult> register(Service service, UnaryOperator<String> finisher) {
         String text = finisher.apply(ServiceCodec.format(service));
         synchronized (registered) {
-            CompletableFuture<WriteResult> write =
-                    registrations.put(service.id(), text).whenComplete((result, error) -> onWritten(service, error));
+            CompletableFuture<WriteResult> write = node.meters()
+                    .time(Metric.SERVICE_REGISTRATIONS, () -> registrations.put(service.id(), text))
+                    .whenComplete((result, error) -> onWritten(service, error));
             if (firstName == null) firstName = service.name();
             Ref ref = new Ref(service.name(), node.name(), service.id());
-            Ref previous = registered.put(service.id(), ref);
+            Ref previous = refOf(registered.put(service.id(), service));
             return thenIndex(thenIndex(write, ref), ref.equals(previous) ? null : previous);
         }
     }
@@ -185,7 +189,7 @@ public final class ServiceRegistry {
     public CompletableFuture<WriteResult> deregister(String id) {
         synchronized (registered) {
             rejections.remove(id);
-            return thenIndex(registrations.remove(id), registered.remove(id));
+            return thenIndex(registrations.remove(id), refOf(registered.remove(id)));
         }
     }
 
@@ -375,5 +379,21 @@ public final class ServiceRegistry {
                                 ref.owner(),
                                 node.member(ref.owner()).orElse(null)));
         return isListed ? index.add(ref) : index.remove(ref);
+    }
+
+    private @Nullable Ref refOf(@Nullable Service own) {
+        return own == null ? null : new Ref(own.name(), node.name(), own.id());
+    }
+
+    private void addMetrics(List<Meters.Sample> samples) {
+        index.addMetrics(samples);
+        Map<String, int[]> counts = new TreeMap<>();
+        for (Service own : registered.values())
+            counts.computeIfAbsent(own.name(), name -> new int[Health.values().length])[
+                    own.health().ordinal()]++;
+        counts.forEach((name, byHealth) -> {
+            for (Health health : Health.values())
+                samples.add(Metric.SERVICE_LOCAL_INSTANCES.of(byHealth[health.ordinal()], name, Meters.tag(health)));
+        });
     }
 }

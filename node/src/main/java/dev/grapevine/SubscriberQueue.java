@@ -109,7 +109,8 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
     record Lag(long messages, long nanos, boolean isPaused) {}
 
     synchronized Lag lag() {
-        return new Lag(queuedMessages - calls.get(),
+        return new Lag(
+                queuedMessages - calls.get(),
                 queue.isEmpty() ? 0 : driver.machineNanos() - queue.element().atNanos(),
                 isPaused);
     }
@@ -170,5 +171,10 @@ final class SubscriberQueue implements ListenerRegistry.Queue {
         sampledCalls = calls.get();
         idleSeconds = sampledCalls == before && sampledCalls < queuedMessages ? idleSeconds + 1 : 0;
         return idleSeconds;
+    }
+
+    @Override
+    public synchronized long queuedBytes() {
+        return queuedBytes;
     }
 }

@@ -218,14 +218,22 @@ public final class Topic<T> {
 
     private final Driver driver;
     private final ListenerRegistry listeners;
+    private final Meters meters;
     private final PublishBuffer buffer;
     private final TopicId id; // keeps the topic open, see OpenTopics
     private final CheckedCodec<T> codec;
     private volatile @Nullable TopicOutbox outbox; // saves a lookup per message
 
-    Topic(Driver driver, ListenerRegistry listeners, PublishBuffer buffer, TopicId id, CheckedCodec<T> codec) {
+    Topic(
+            Driver driver,
+            ListenerRegistry listeners,
+            Meters meters,
+            PublishBuffer buffer,
+            TopicId id,
+            CheckedCodec<T> codec) {
         this.driver = driver;
         this.listeners = listeners;
+        this.meters = meters;
         this.buffer = buffer;
         this.id = id;
         this.codec = codec;
@@ -270,6 +278,10 @@ public final class Topic<T> {
     public Subscription onMessage(Consumer<? super Message<T>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
         SubscriberQueue.Receiver receiver = (batch, sequence, offset, length, at) -> {
+            if (sequence == batch.firstSequence() && meters.isObserved()) {
+                meters.stop(Metric.TOPIC_LISTENER_WAIT, batch.atNanos(), name());
+                meters.record(Metric.TOPIC_LISTENER_MESSAGES, batch.messages().count(), name());
+            }
             T value = null;
             if (!codec.isBytes()) {
                 value = codec.decodeMessage(

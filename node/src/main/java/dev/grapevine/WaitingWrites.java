@@ -71,4 +71,11 @@ final class WaitingWrites {
             case null -> result.completeExceptionally(error);
         }
     }
+
+    /** Returns how many writes this outcome of the command rejects; all if it is null. */
+    long countRejected(@Nullable Object outcome) {
+        return outcome instanceof WriteOutcome.All(List<WriteOutcome> all)
+                ? all.stream().filter(WriteOutcome.Rejected.class::isInstance).count()
+                : results.size();
+    }
 }

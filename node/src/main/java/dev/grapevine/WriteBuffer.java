@@ -1,8 +1,10 @@
 package dev.grapevine;
 
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.Quotas;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateCommand.Update;
 import dev.grapevine.state.StateKey;
@@ -36,6 +38,7 @@ final class WriteBuffer {
 
     private final Driver driver;
     private final StateReplica machine;
+    private final Meters meters;
     private final ThreadLocal<Boolean> hasWaitingWrites = ThreadLocal.withInitial(() -> false);
 
     // Written under this lock, as are the batches until they are taken.
@@ -43,12 +46,16 @@ final class WriteBuffer {
     private final Queue data = new Queue();
     private final Queue control = new Queue();
     private long acceptedBytes;
+    private long writes;
+    private long rejected;
     private @Nullable AcceptedWrites accepting;
     private boolean isClosing;
 
-    WriteBuffer(Driver driver, StateReplica machine) {
+    WriteBuffer(Driver driver, StateReplica machine, Meters meters) {
         this.driver = driver;
         this.machine = machine;
+        this.meters = meters;
+        meters.add(this::addMetrics);
     }
 
     /** Adds a valid update; {@code key} is what it coalesces by. */
@@ -57,6 +64,7 @@ final class WriteBuffer {
         long nowNanos = driver.machineNanos();
         AcceptedWrites batch;
         synchronized (this) {
+            writes++;
             batch = accept(key, update, nowNanos);
             if (batch == null) return enqueue(Namespaces.isControl(key) ? control : data, update);
         }
@@ -112,9 +120,11 @@ final class WriteBuffer {
     }
 
     private synchronized CompletableFuture<WriteResult> enqueue(Queue queue, Update update) {
-        if (queue.bytes + acceptedBytes >= machine.settings().writeQueueBytes())
+        if (queue.bytes + acceptedBytes >= machine.settings().writeQueueBytes()) {
+            rejected++;
             return driver.failed(new RejectedException(
                     RejectionReason.OVERLOADED, machine.settings().writeQueueFullMessage()));
+        }
         accepting = null; // later writes must not overtake this one
         hasWaitingWrites.set(true);
         queue.add(update.queuedBytes());
@@ -122,11 +132,14 @@ final class WriteBuffer {
         WaitingWrites batch = new WaitingWrites(driver);
         queue.open = batch;
         CompletableFuture<WriteResult> result = batch.add(update);
+        long startNanos = meters.start();
         driver.commandLazily(() -> take(queue, batch)).whenComplete((outcome, error) -> {
             synchronized (this) {
                 take(queue, batch); // a closed driver has not
                 queue.add(-batch.bytes());
+                rejected += batch.countRejected(outcome);
             }
+            meters.stop(Metric.STATE_WRITE_WAIT, startNanos);
             batch.complete(outcome, error);
         });
         return result;
@@ -140,6 +153,31 @@ final class WriteBuffer {
     /** Leaves all further writes to the machine, which is about to drain or stop. */
     synchronized void stopAccepting() {
         isClosing = true;
+    }
+
+    /** Fails a write that is too large to be added. */
+    synchronized CompletableFuture<WriteResult> reject(CommandRejectedException e) {
+        writes++;
+        rejected++;
+        return driver.failed(new RejectedException(e.reason(), e.getMessage()));
+    }
+
+    private void addMetrics(List<Meters.Sample> samples) {
+        synchronized (this) {
+            samples.add(Metric.STATE_WRITES.of(writes));
+            samples.add(Metric.STATE_WRITES_REJECTED.of(rejected));
+            samples.add(Metric.STATE_WRITE_QUEUE_BYTES.of(acceptedBytes + data.bytes + control.bytes));
+        }
+        Quotas quotas = machine.quotas();
+        samples.add(Metric.STATE_USED_BYTES.of(quotas.usedBytes()));
+        samples.add(Metric.STATE_LIMIT_BYTES.of(quotas.limitBytes()));
+        for (StateKey key : quotas.largeOrConfigured()) {
+            double bytes = (double) quotas.collectionBytes(key);
+            if (bytes == 0) continue;
+            String name = (key.isShared() ? "" : "node:") + Namespaces.collectionOf(key);
+            samples.add(Metric.STATE_COLLECTION_BYTES.of(bytes, name));
+            samples.add(Metric.STATE_QUOTA_USAGE.of(bytes / Math.max(1, quotas.maxBytes(key)), name));
+        }
     }
 
     // ---- reads, without the lock ----

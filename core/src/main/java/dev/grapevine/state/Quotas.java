@@ -150,8 +150,7 @@ public final class Quotas {
 
     /** Passes the names and descriptions of the collections that are at their quota, or that have rejected a write here lately and still would. */
     public void forEachFull(BiConsumer<String, String> action) {
-        Set<StateKey> full = new LinkedHashSet<>(usage.largeCollections());
-        configured.keySet().forEach(namespace -> full.add(StateUsage.collectionKey(StateKey.shared(namespace, ""))));
+        Set<StateKey> full = largeOrConfigured();
         full.removeIf(key -> usage.collectionBytes(key) == 0 || hasRoom(key, usage.collectionBytes(key) / FULL_SHARE));
         for (Rejection rejection : rejections)
             if (usage.collectionBytes(rejection.collection) == rejection.usedBytes
@@ -163,5 +162,12 @@ public final class Quotas {
 
     private boolean hasRoom(StateKey key, long growth) {
         return room(key, growth) >= growth;
+    }
+
+    /** Returns a key for each of the few collections that are large or were given a quota. */
+    public Set<StateKey> largeOrConfigured() {
+        Set<StateKey> keys = new LinkedHashSet<>(usage.largeCollections());
+        configured.keySet().forEach(namespace -> keys.add(StateUsage.collectionKey(StateKey.shared(namespace, ""))));
+        return keys;
     }
 }

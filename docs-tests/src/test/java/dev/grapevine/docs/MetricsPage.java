@@ -1,17 +1,16 @@
 package dev.grapevine.docs;
 
 import static dev.grapevine.docs.Markdown.code;
-import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Metric;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import dev.grapevine.tls.PemTlsProvider;
 import dev.grapevine.tls.internal.CertificateAuthority;
 import io.micrometer.core.instrument.Meter;
-import io.micrometer.core.instrument.Tag;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -21,9 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 
 /** Lists the meters that a node registers. */
 final class MetricsPage {
@@ -41,6 +38,7 @@ final class MetricsPage {
                 `new GrapevineMetrics(node).bindTo(registry)`, from `grapevine-micrometer`, registers these meters, and so does the
                 [Spring Boot starter](../how-to/spring.md#actuator). The [agent](../how-to/agent.md) serves them at
                 `/v1/agent/metrics?format=prometheus`. Each also has the tag `node`.
+                [Monitoring](../how-to/monitoring.md#the-meters) says when they appear, and how their tags are bounded.
                 """).table("meter", "in Prometheus", "type", "meaning", "tag");
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         // A simulated node lacks the counters of the sockets.
@@ -50,27 +48,24 @@ final class MetricsPage {
                             .timeGauge()
                             .value(TimeUnit.HOURS))
                     .isBetween(23.0, 24.0);
-            String scrape = registry.scrape();
-            registry.getMeters().stream()
-                    .map(Meter::getId)
-                    .collect(groupingBy(Meter.Id::getName, TreeMap::new, Collectors.toList()))
-                    .forEach((name, ids) -> {
-                        Meter.Id id = ids.getFirst();
-                        String exported = id.getConventionName(registry.config().namingConvention())
-                                + (id.getType() == Meter.Type.COUNTER ? "_total" : "");
-                        assertThat(scrape).contains("\n" + exported + "{");
-                        assertThat(id.getDescription())
-                                .as("the description of %s", name)
-                                .isNotBlank();
-                        page.row(
-                                code(name),
-                                code(exported),
-                                id.getType().name().toLowerCase(Locale.ROOT),
-                                id.getDescription(),
-                                tags(ids));
-                    });
+            for (Metric metric : Metric.values()) {
+                List<Meter> meters =
+                        List.copyOf(registry.find(metric.meterName()).meters());
+                if (!meters.isEmpty()) assertThat(registry.scrape()).contains("\n" + exported(metric));
+                page.row(
+                        code(metric.meterName()),
+                        code(exported(metric)),
+                        metric.type().name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                        metric.description(),
+                        metric.tags().stream()
+                                .map(key -> tag(
+                                        key,
+                                        metric.type() == Metric.Type.TIMER || metric.hasNameTag() ? List.of() : meters))
+                                .collect(joining("; ")));
+            }
             return page.block("## Without Micrometer")
-                    .block("`node.metrics()` returns the values under these names:")
+                    .block(
+                            "`node.meters()` serves other libraries. `node.metrics()` returns the totals and gauges of the node as a whole:")
                     .block(node.metrics().keySet().stream()
                             .sorted()
                             .map(Markdown::code)
@@ -80,13 +75,22 @@ final class MetricsPage {
         }
     }
 
-    private static String tags(List<Meter.Id> ids) {
-        List<Tag> tags = ids.stream()
-                .flatMap(id -> id.getTags().stream())
-                .filter(tag -> !tag.getKey().equals("node"))
-                .toList();
-        if (tags.isEmpty()) return "";
-        return code(tags.getFirst().getKey()) + ": "
-                + tags.stream().map(tag -> code(tag.getValue())).sorted().collect(joining(", "));
+    private static String exported(Metric metric) {
+        return metric.meterName().replace('.', '_')
+                + switch (metric.type()) {
+                    case COUNTER -> "_total";
+                    case GAUGE -> "";
+                    case RATIO -> "_ratio";
+                    case TIME_GAUGE, TIMER -> "_seconds";
+                };
+    }
+
+    private static String tag(String key, List<Meter> meters) {
+        return code(key)
+                + meters.stream()
+                        .map(meter -> code(String.valueOf(meter.getId().getTag(key))))
+                        .distinct()
+                        .sorted()
+                        .collect(joining(", ", meters.isEmpty() ? "" : ": ", ""));
     }
 }

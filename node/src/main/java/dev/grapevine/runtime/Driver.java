@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -120,6 +121,11 @@ public interface Driver extends AutoCloseable {
      * @param reader must not modify the machine
      */
     <T> T read(Supplier<T> reader);
+
+    /** Like {@link #read}, without blocking. As with {@link #submit}, the caller must bound what it submits. */
+    default <T> Future<T> readAsync(Supplier<T> reader) {
+        return CompletableFuture.completedFuture(read(reader));
+    }
 
     /**
      * Precedes a read of something that the machine publishes safely, and which therefore needs no {@link #read}.

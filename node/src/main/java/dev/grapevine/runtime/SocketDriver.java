@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -108,6 +110,14 @@ public final class SocketDriver implements Driver {
             if (error.getCause() instanceof RuntimeException cause) throw cause;
             throw error;
         }
+    }
+
+    @Override
+    public <T> Future<T> readAsync(Supplier<T> reader) {
+        FutureTask<T> result = new FutureTask<>(reader::get);
+        if (loop.isLoopThread()) result.run();
+        else if (closed.isDone() || !loop.submit(result)) closed.thenRun(result);
+        return result;
     }
 
     @Override

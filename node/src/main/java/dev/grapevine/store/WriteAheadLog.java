@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +60,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private boolean isUnchecked; // written since the last verification
 
     private volatile boolean needsSnapshot;
+    private volatile LongConsumer fsyncListener = nanos -> {};
     private volatile long writingSinceNanos = Long.MAX_VALUE;
 
     /** The writer's next batch. */
@@ -162,6 +164,16 @@ public final class WriteAheadLog implements AutoCloseable {
     /** Sets the listener for write failures. It receives null once the disk has recovered. */
     public synchronized void onError(Consumer<? super @Nullable IOException> listener) {
         errorListener = listener;
+    }
+
+    /** Sets who gets the nanoseconds that each fsync took, on the writer thread. */
+    public void onFsync(LongConsumer listener) {
+        fsyncListener = listener;
+    }
+
+    /** Returns how many changed records wait for the writer thread. */
+    public synchronized int queuedRecords() {
+        return pending.changes.size();
     }
 
     /**
@@ -272,7 +284,9 @@ public final class WriteAheadLog implements AutoCloseable {
             if (fsyncAt == Long.MAX_VALUE && !next.changes.isEmpty()) fsyncAt = System.nanoTime() + fsyncIntervalNanos;
             boolean isDue = !pendingFlushes.isEmpty() || next.isLast || System.nanoTime() - fsyncAt >= 0;
             if (fsyncAt != Long.MAX_VALUE && isDue) {
+                long startNanos = System.nanoTime();
                 log.fsync();
+                fsyncListener.accept(System.nanoTime() - startNanos);
                 fsyncAt = Long.MAX_VALUE;
             }
             log.compactStep();

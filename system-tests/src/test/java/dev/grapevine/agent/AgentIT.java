@@ -565,6 +565,8 @@ class AgentIT {
                 Map.of("join", List.of("127.0.0.1:9", "127.0.0.1:" + a.node().port())));
         b.node().awaitMembers(2);
         assertThat(get(b, "/v1/status/leader").body()).contains("\"\"");
+        assertThat(get(b, "/readyz").statusCode()).isEqualTo(503);
+        assertThat(get(b, "/livez").statusCode()).isEqualTo(200);
         assertThat(awaitBody(b, "/v1/catalog/nodes", "seeds")).doesNotContain("Exception");
     }
 
@@ -633,7 +635,7 @@ class AgentIT {
                     .isEqualTo(Rcode.SERVFAIL);
             assertThat(get(a, "/v1/status/leader").body()).contains("\"\"");
             assertThat(get(a, "/v1/agent/metrics?format=prometheus").body())
-                    .contains("grapevine_unhealthy{node=\"a\",reason=\"state_lagging\"} 1");
+                    .contains("grapevine_unhealthy{feature=\"state\",node=\"a\",reason=\"state_lagging\"} 1");
             slow.kill();
         }
     }
@@ -867,6 +869,7 @@ class AgentIT {
         Agent a = start("a", Map.of("http.token", "secret"));
         assertThat(get(a, "/v1/agent/self").statusCode()).isEqualTo(403);
         assertThat(get(a, "/v1/status/leader").statusCode()).isEqualTo(200);
+        awaitBody(a, "/readyz", "ok");
         put(a, "/v1/agent/service/register?token=secret", "{\"Name\": \"hidden\"}");
         awaitBody(a, "/v1/catalog/services?token=secret", "hidden");
         assertThat(get(a, "/v1/catalog/services").body()).isEqualTo("{}");

@@ -90,6 +90,9 @@ class DistributionIT {
                 "licenses/THIRD-PARTY.txt",
                 "conf/grapevine.conf",
                 "systemd/grapevine.service",
+                "deploy/helm/grapevine/templates/_helpers.tpl",
+                "deploy/grafana/grapevine.json",
+                "deploy/prometheus/alerts.yaml",
                 "docs/how-to/install.md")) assertThat(home.resolve(file)).isNotEmptyFile();
         assertThat(home.resolve("completion/grapevine.bash")).content().contains("--print-config", "inspect");
     }

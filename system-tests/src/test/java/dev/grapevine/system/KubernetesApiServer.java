@@ -29,10 +29,16 @@ import tools.jackson.databind.json.JsonMapper;
 final class KubernetesApiServer implements AutoCloseable {
     private final List<ChildProcess> processes = new ArrayList<>();
     private final Path folder;
+    private final String ip;
     private final int port = Ports.free();
     private final HttpClient admin;
 
     KubernetesApiServer(Path folder) throws IOException, InterruptedException, GeneralSecurityException {
+        this(folder, "127.0.0.1");
+    }
+
+    KubernetesApiServer(Path folder, String ip) throws IOException, InterruptedException, GeneralSecurityException {
+        this.ip = ip;
         this.folder = folder;
         KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
         rsa.initialize(2048);
@@ -55,8 +61,8 @@ final class KubernetesApiServer implements AutoCloseable {
                                     .toString(),
                             "--etcd-servers=" + etcd,
                             "--cert-dir=.",
-                            "--bind-address=127.0.0.1",
-                            "--advertise-address=127.0.0.1",
+                            "--bind-address=" + ip,
+                            "--advertise-address=" + ip,
                             "--endpoint-reconciler-type=none",
                             "--secure-port=" + port,
                             "--service-cluster-ip-range=10.96.0.0/24",
@@ -97,7 +103,7 @@ final class KubernetesApiServer implements AutoCloseable {
     }
 
     String url() {
-        return "https://127.0.0.1:" + port;
+        return "https://" + ip + ":" + port;
     }
 
     Path caFile() {

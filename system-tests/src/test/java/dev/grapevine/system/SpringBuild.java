@@ -55,12 +55,7 @@ final class SpringBuild {
 
     /** Resolves Spring MVC, Actuator and Caffeine, and these starters of Spring Cloud. */
     static SpringBuild web(Path parent, Release release, String... cloudStarters) throws Exception {
-        return resolve(
-                parent,
-                release,
-                starters("boot", release.web, "actuator", "cache")
-                        + starters("cloud", cloudStarters)
-                        + dependency("com.github.ben-manes.caffeine", "caffeine", ""));
+        return resolve(parent, release, webDependencies(release) + starters("cloud", cloudStarters));
     }
 
     static SpringBuild gateway(Path parent, Release release) throws Exception {
@@ -68,6 +63,18 @@ final class SpringBuild {
                 parent,
                 release,
                 starters("boot", "actuator") + starters("cloud", "gateway-server-webflux", "loadbalancer"));
+    }
+
+    static SpringBuild webWithPrometheus(Path parent, Release release) throws Exception {
+        return resolve(
+                parent,
+                release,
+                webDependencies(release) + dependency("io.micrometer", "micrometer-registry-prometheus", ""));
+    }
+
+    private static String webDependencies(Release release) {
+        return starters("boot", release.web, "actuator", "cache")
+                + dependency("com.github.ben-manes.caffeine", "caffeine", "");
     }
 
     private static SpringBuild resolve(Path parent, Release release, String dependencies) throws Exception {
@@ -133,17 +140,20 @@ final class SpringBuild {
     SpringProcess start(String mainClass, List<String> properties) throws IOException {
         String name = mainClass.toLowerCase(Locale.ROOT);
         int port = Ports.free();
-        List<String> command = new ArrayList<>(List.of(
+        List<String> command = new ArrayList<>(command(mainClass));
+        command.addAll(List.of("--spring.application.name=" + name, "--server.port=" + port));
+        for (String property : properties) command.add("--" + property);
+        return new SpringProcess(new ChildProcess(new ProcessBuilder(command)), port);
+    }
+
+    List<String> command(String mainClass) {
+        return List.of(
                 JAVA,
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Xmx256m",
                 "-cp",
                 classPath,
-                name + "." + mainClass,
-                "--spring.application.name=" + name,
-                "--server.port=" + port));
-        for (String property : properties) command.add("--" + property);
-        return new SpringProcess(new ChildProcess(new ProcessBuilder(command)), port);
+                mainClass.toLowerCase(Locale.ROOT) + "." + mainClass);
     }
 }

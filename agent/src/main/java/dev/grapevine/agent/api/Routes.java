@@ -109,6 +109,8 @@ public final class Routes {
                 consul(READ, "/v1/coordinate/nodes", coordinates::nodes),
                 consul(READ, "/v1/coordinate/node/<node>", coordinates::node),
                 consul(READ, "/v1/agent/version", self::version),
+                route(READ, "/livez", self::liveness),
+                route(READ, "/readyz", self::readiness),
                 consul(READ, "/v1/status/leader", self::leader),
                 consul(READ, "/v1/status/peers", self::peers),
                 consul(GET, "/v1/kv/<key>", kv::get),

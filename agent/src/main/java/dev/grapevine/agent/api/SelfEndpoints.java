@@ -156,6 +156,19 @@ final class SelfEndpoints {
         return Consul.json(canAnswer ? node.address().toString() : ""); // as Consul without a leader
     }
 
+    Response liveness(Request request) {
+        return probe(node.health().isLive());
+    }
+
+    Response readiness(Request request) {
+        return probe(node.health().isReady() && catalog.isReady());
+    }
+
+    /** Gives no reasons, since a probe needs no token. */
+    private static Response probe(boolean passes) {
+        return Response.text(passes ? 200 : 503, passes ? "ok" : "failed");
+    }
+
     Response peers(Request request) {
         return Consul.json(List.of(node.address().toString()));
     }

@@ -23,6 +23,8 @@ public final class AuthFilter {
      */
     public static final String CHECK_HEADER = "X-Grapevine-Health-Check";
 
+    private static final Set<String> PROBES = Set.of("/v1/status/leader", "/livez", "/readyz");
+
     private final @Nullable String token;
     private final @Nullable String readToken;
     private final Set<String> hostNames;
@@ -100,7 +102,7 @@ public final class AuthFilter {
     private static boolean serveAnonymously(Context context) {
         if (!context.req().getMethod().equals("GET") || candidates(context).anyMatch(text -> !text.isEmpty()))
             return false;
-        if (context.path().equals("/v1/status/leader")) return true;
+        if (PROBES.contains(context.path())) return true;
         // A client that goes on to watch the empty list is told that it lacks the token.
         if (!context.path().equals("/v1/catalog/services") || context.queryParam("index") != null) return false;
         Response.json(Map.of())

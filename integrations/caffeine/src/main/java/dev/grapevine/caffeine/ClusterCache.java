@@ -3,6 +3,8 @@ package dev.grapevine.caffeine;
 import com.github.benmanes.caffeine.cache.Cache;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Meters;
+import dev.grapevine.Metric;
 import dev.grapevine.Topic;
 import dev.grapevine.WriteResult;
 import java.nio.charset.StandardCharsets;
@@ -49,6 +51,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
     private record Loading<V>(Thread thread, CompletableFuture<@Nullable V> value) {}
 
     private final String name;
+    private final Meters meters;
     private final Cache<K, V> cache;
     private final Function<? super K, ?> describeKey;
     private final EvictionClock clock = new EvictionClock();
@@ -61,6 +64,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
             throw new IllegalArgumentException(
                     "cache name must be 1 to " + MAX_NAME_BYTES + " bytes of UTF-8: " + name);
         this.name = name;
+        this.meters = node.meters();
         this.cache = Objects.requireNonNull(cache, "cache must not be null");
         this.describeKey = Objects.requireNonNull(describeKey, "describeKey must not be null");
         this.channel = new EvictionChannel(node, name, this::onRemoteEviction);
@@ -188,7 +192,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
     /** Clears the cache on all members; see {@link #invalidate}. */
     public CompletableFuture<Topic.Publication> invalidateAll() {
         clear();
-        return channel.publish(KeyIds.ANY);
+        return send(KeyIds.ANY);
     }
 
     private CompletableFuture<Topic.Publication> publish(K key, String id) {
@@ -197,7 +201,11 @@ public final class ClusterCache<K, V> implements AutoCloseable {
                     "cache {}: other members cannot identify a key of {}, so each eviction clears their whole cache; use strings, numbers or records as keys",
                     name,
                     key.getClass().getName());
-        return channel.publish(id);
+        return send(id);
+    }
+
+    private CompletableFuture<Topic.Publication> send(String id) {
+        return meters.time(Metric.CACHE_EVICTIONS_SENT, () -> channel.publish(id), name);
     }
 
     private String idOf(K key) {
@@ -205,6 +213,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
     }
 
     private void onRemoteEviction(String id) {
+        meters.record(id.equals(KeyIds.ANY) ? Metric.CACHE_CLEARS : Metric.CACHE_EVICTIONS_RECEIVED, 1, name);
         if (id.equals(KeyIds.ANY)) {
             clear();
             return;

@@ -4,7 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.runtime.DatagramFilter;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketEnvironment;
+import io.micrometer.core.instrument.Measurement;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +57,7 @@ class GrapevineMetricsIT {
                             .as("the description of %s", meter.getId().getName())
                             .isNotBlank());
         }
-        assertThat(members("alive")).as("a scrape after the node is closed").isPositive();
+        assertThat(registry.getMeters()).isEmpty();
     }
 
     private double members(String status) {
@@ -68,5 +76,29 @@ class GrapevineMetricsIT {
 
     private double counter(String name, String key, String value) {
         return registry.get(name).tag(key, value).functionCounter().count();
+    }
+
+    @Test
+    void aScrapeEndsWhileTheEventLoopIsStuck() throws IOException {
+        CompletableFuture<Void> release = new CompletableFuture<>();
+        CompletableFuture<Void> stuck = new CompletableFuture<>();
+        DatagramFilter stall = (peer, outgoing) -> {
+            stuck.complete(null);
+            release.join();
+            return true;
+        };
+        try (EventLoop loop = EventLoop.start("loop");
+                Grapevine a = SocketEnvironment.on(loop).withFilter(stall).start(() -> Grapevine.start("a"))) {
+            new GrapevineMetrics(a).bindTo(registry);
+            try (DatagramSocket socket = new DatagramSocket()) {
+                socket.send(new DatagramPacket(new byte[1], 1, InetAddress.getLoopbackAddress(), a.port()));
+                stuck.join();
+                registry.getMeters().forEach(meter -> meter.measure().forEach(Measurement::getValue));
+                assertThat(members("alive")).isOne();
+                assertThat(a.metrics().get("event_loop_delay_millis")).isGreaterThanOrEqualTo(2_000);
+            } finally {
+                release.complete(null);
+            }
+        }
     }
 }
