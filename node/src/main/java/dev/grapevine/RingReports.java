@@ -159,9 +159,9 @@ final class RingReports {
     }
 
     private static String status(Facts facts, double owned, Map<String, String> errors) {
-        List<Part> parts = facts.announced.keySet().stream()
-                .filter(facts.parts::containsKey)
-                .map(facts.parts::get)
+        List<Part> parts = facts.parts.entrySet().stream()
+                .filter(part -> facts.announced.containsKey(part.getKey()))
+                .map(Map.Entry::getValue)
                 .toList();
         long unavailable =
                 parts.stream().filter(part -> !part.unavailable.isEmpty()).count();

@@ -46,8 +46,12 @@ final class PagingOptions {
 
     /** Says so if there are more rows. */
     static Page addNext(Page page, String next) {
-        return next.isEmpty()
-                ? page
-                : page.text("There are more: add --limit 0, or --start '" + next.split("\t", 2)[0] + "'");
+        return next.isEmpty() ? page : page.text("There are more: add --limit 0, or --start " + quote(next));
+    }
+
+    /** Quotes text for a shell. */
+    private static String quote(String text) {
+        String escaped = ManagementCommand.oneLine(text.replace("\\", "\\\\").replace("'", "\\'"));
+        return (escaped.equals(text) ? "'" : "$'") + escaped + "'";
     }
 }

@@ -15,4 +15,9 @@ import picocli.CommandLine.Command;
         },
         footer = {"  grapevine state --addr 10.0.0.5:7946", "  grapevine state get config --addr 10.0.0.5:7946"})
 public final class StateCommand extends StateListCommand {
-@Command(name = "list", description = "List the collections with their sizes and quotas.", footer = "  grapevine state list --prefix orders") static final class ListCollections extends StateListCommand {} }
+    @Command(
+            name = "list",
+            description = "List the collections with their sizes and quotas.",
+            footer = "  grapevine state list --prefix orders")
+    static final class ListCollections extends StateListCommand {}
+}

@@ -6,7 +6,6 @@ import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.StateReport;
 import java.io.IOException;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 

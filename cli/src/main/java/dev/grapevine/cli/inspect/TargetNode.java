@@ -51,7 +51,7 @@ final class TargetNode {
     @Mixin
     private KeyOptions keys = new KeyOptions();
 
-    private volatile @Nullable List<byte[]> loadedKeys; // read once, since the file may be a pipe
+    private @Nullable List<byte[]> remainingKeys; // see dropKey
 
     /**
      * Requests a report on one member, or on all if {@code member} is empty.
@@ -97,13 +97,11 @@ final class TargetNode {
                 .toList();
         if (others.isEmpty())
             throw output.usageError("this is the key that you connect with: give the new one with --key-file");
-        loadedKeys = others;
+        remainingKeys = others;
     }
 
     private List<byte[]> keys(Output output) throws IOException {
-        List<byte[]> loaded = loadedKeys;
-        if (loaded == null) loadedKeys = loaded = keys.load(output);
-        return loaded;
+        return remainingKeys != null ? remainingKeys : keys.load(output);
     }
 
     private <T> T exchange(Inspection.Request request, Function<byte[], T> decoder, Output output) throws IOException {

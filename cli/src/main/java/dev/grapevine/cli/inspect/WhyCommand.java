@@ -25,7 +25,7 @@ public final class WhyCommand extends ManagementCommand {
                 + report.member().status() + ", according to " + report.witness());
         report.evidence().forEach(item -> page.text(item.message()));
         report.views()
-                .forEach((status, members) -> page.text("It is " + status + " on "
+                .forEach((status, members) -> page.text("Listed as " + status + " by "
                         + (status.equals(report.member().status())
                                 ? Numbers.count(members.size(), "member")
                                 : String.join(", ", members))

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Option;
 
 /** Reads encryption keys from files or the environment, never from arguments, which other processes can see. */
@@ -17,6 +19,8 @@ public final class KeyOptions {
 
     @Option(names = "--key-file", paramLabel = "FILE", description = HELP)
     private List<Path> files = new ArrayList<>();
+
+    private final Map<Path, byte[]> pipes = new HashMap<>(); // they can be read only once
 
     /** For {@code @Mixin}. */
     public KeyOptions() {}
@@ -39,12 +43,13 @@ public final class KeyOptions {
         }
     }
 
-    private List<byte[]> readFiles() throws IOException {
+    private synchronized List<byte[]> readFiles() throws IOException {
         List<byte[]> keys = new ArrayList<>();
         for (Path file : files) {
             if (!Files.isReadable(file) || Files.isDirectory(file))
                 throw new RecordingException("cannot read the key file " + file);
-            byte[] content = Files.readAllBytes(file);
+            byte[] content = pipes.containsKey(file) ? pipes.get(file) : Files.readAllBytes(file);
+            if (!Files.isRegularFile(file)) pipes.put(file, content);
             if (content.length == EncryptionKeys.KEY_BYTES) {
                 keys.add(content);
                 continue;

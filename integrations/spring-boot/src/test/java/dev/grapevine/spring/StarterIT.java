@@ -3,10 +3,12 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Service;
 import dev.grapevine.ServiceRegistry;
+import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.WhyReport;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import java.net.DatagramSocket;
@@ -183,5 +185,23 @@ class StarterIT {
         application
                 .withPropertyValues("grapevine.enabled=false")
                 .run(context -> assertThat(context).doesNotHaveBean(Grapevine.class));
+    }
+
+    @Test
+    void propertiesShowEntriesAndAllowWrites() {
+        application
+                .withPropertyValues("grapevine.allow-management-writes=true", GrapevineEndpoint.SHOW_ENTRIES + "=true")
+                .run(context -> {
+                    Grapevine node = context.getBean(Grapevine.class);
+                    node.state().lwwMap("a/b", Codec.STRING).put("mode", "blue").join();
+                    assertThat(context.getBean(GrapevineEndpoint.class)
+                                    .report(new String[] {"state", "a", "b"}, "mode", null, null, null, null))
+                            .asString()
+                            .contains("blue");
+                    assertThat(node.management("a test")
+                                    .ask(new ManagementRequest.SetQuota("a/b", 5_000, ManagementRequest.Mode.IF_SAFE))
+                                    .applied())
+                            .isTrue();
+                });
     }
 }

@@ -320,4 +320,22 @@ class MutualTlsIT {
                 .anyMatch(name -> name.startsWith("grapevine-tls-"))
                 .noneMatch(name -> name.contains("loop"));
     }
+
+    @Test
+    void aWriteIsLoggedWithTheCallersCertificateOnEachMember() throws IOException {
+        ca.issue("operator");
+        Grapevine a = start(Grapevine.builder("a").tls(tls("a")).allowManagementWrites());
+        start(Grapevine.builder("b").tls(tls("b")).allowManagementWrites());
+        a.awaitMembers(2, TIMEOUT);
+        String quota = "state quota two\nlines 1MB --addr " + a.address() + " --tls-ca " + ca.certificate()
+                + " --tls-cert %1$s.pem --tls-key %1$s.key".formatted(directory.resolve("operator"));
+        try (NodeLog log = new NodeLog(Level.INFO)) {
+            cli(1, quota);
+            cli(0, quota + " --force");
+            assertThat(log.text())
+                    .containsPattern("a: audit: 127.0.0.1:.*CN=operator.* was refused: set the quota of 'two.lines'")
+                    .containsPattern("a: audit: .*CN=operator.* forced: ")
+                    .containsPattern("b: audit: .*CN=operator.* through a ");
+        }
+    }
 }

@@ -69,6 +69,14 @@ class ThreeInstancesIT {
                     .contains("two has shipped the tea", "three has shipped the tea");
         });
 
+        for (String report : List.of("health", "rings?key=a", "topics", "services/orders", "members/two"))
+            awaitResponse(front, "/actuator/grapevine/" + report, body -> body.contains("\"three\""));
+        assertThat(get(front, "/actuator/grapevine/state?limit=1").body()).contains("\"lww-map\"");
+        assertThat(get(front, "/actuator/grapevine/state/prices").statusCode())
+                .as("entries are hidden")
+                .isEqualTo(400);
+        assertThat(get(front, "/actuator/grapevine/rings/none").statusCode()).isEqualTo(404);
+
         processes.get(1).destroyForcibly();
         awaitResponse(front, "/actuator/grapevine/two", body -> body.contains("\"status\":\"failed\""));
         await().atMost(WAIT).untilAsserted(() -> {
