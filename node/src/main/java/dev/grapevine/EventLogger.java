@@ -216,7 +216,11 @@ final class EventLogger {
         write(Level.WARN, text);
     }
 
-    void warn(Reason reason) {
+    void info(Reason reason) {
+        write(Level.INFO, reason.message());
+    }
+
+    private void warn(Reason reason) {
         write(Level.WARN, reason.message());
     }
 

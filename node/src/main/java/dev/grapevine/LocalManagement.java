@@ -28,6 +28,7 @@ final class LocalManagement {
 
     private final Grapevine node;
     private final boolean allowsWrites;
+    private final Replacements replacements;
     private final MemberReports members;
     private final RingReports rings;
     private final MemberRemoval removal;
@@ -47,7 +48,11 @@ final class LocalManagement {
         this.node = node;
         allowsWrites = config.allowManagementWrites;
         PeerClient peers = new PeerClient(node, replica.driver(), this::answer);
-        members = new MemberReports(node, peers);
+        replacements = new Replacements(
+                node,
+                peers,
+                names -> replica.driver().read(() -> machine.membership().listedSince(names)));
+        members = new MemberReports(node, peers, replacements);
         rings = new RingReports(node, openRings, () -> replica.driver().read(machine::ringViews), peers);
         removal = new MemberRemoval(node, rings, peers);
         state = new StateReports(node, replica);
@@ -90,13 +95,14 @@ final class LocalManagement {
     private Record serve(ManagementRequest<?> request, Caller caller) {
         return switch (request) {
             case ManagementRequest.Health(boolean all) -> members.health(all);
+            case ManagementRequest.Members(String status, Paging paging) -> members.list(status, paging);
             case ManagementRequest.Why(String member) -> members.why(member);
             case ManagementRequest.Rings(String ring, String key) -> rings.report(ring, key);
             case ManagementRequest.State(String prefix, Paging paging) -> state.collections(prefix, paging);
             case ManagementRequest.Entries(Selection selection, Paging paging) -> state.entries(selection, paging);
             case ManagementRequest.Topics(String topic, Paging paging) -> topics.report(topic, paging);
             case ManagementRequest.Services(String service, Paging paging) ->
-                ServiceReports.report(node, service, paging);
+                ServiceReports.report(node, replacements.successors().keySet(), service, paging);
             case ManagementRequest.Keys() -> keys.list();
             case ManagementRequest.Write write -> write(write, caller);
         };
@@ -149,6 +155,7 @@ final class LocalManagement {
         return switch (request) {
             case PeerRequest.OwnHealth() -> members.ownHealth();
             case PeerRequest.OwnEvidence(String member) -> members.ownAccount(member);
+            case PeerRequest.OwnFailureTimes() -> replacements.ownFailureTimes();
             case PeerRequest.OwnRings(String key) -> rings.own(key);
             case PeerRequest.OwnTopics(String topic, Paging paging) -> topics.own(topic, paging);
             case PeerRequest.OwnKeys(boolean forWrite) -> {

@@ -1,7 +1,10 @@
 package dev.grapevine;
 
+import dev.grapevine.management.CheckInfo;
 import dev.grapevine.management.HealthReport;
 import dev.grapevine.management.ManagementException;
+import dev.grapevine.management.MembersReport;
+import dev.grapevine.management.Paging;
 import dev.grapevine.management.WhyReport;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -44,19 +47,54 @@ final class MemberReports {
 
     private final Grapevine node;
     private final PeerClient peers;
+    private final Replacements replacements;
 
-    MemberReports(Grapevine node, PeerClient peers) {
+    MemberReports(Grapevine node, PeerClient peers, Replacements replacements) {
         this.node = node;
         this.peers = peers;
+        this.replacements = replacements;
     }
 
     static String label(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
+    MembersReport list(String status, Paging paging) {
+        Map<String, String> successors = replacements.successors();
+        PageCollector<Member> page = new PageCollector<>(paging);
+        for (Member member : node.members())
+            if (status.isEmpty() || label(member.status()).equals(status)) page.add(member.name(), member);
+        return new MembersReport(
+                node.name(),
+                page.items().stream()
+                        .map(member -> describe(member, successors))
+                        .toList(),
+                page.next());
+    }
+
+    private MembersReport.MemberInfo describe(Member member, Map<String, String> successors) {
+        List<Evidence> evidence = member.status() == Status.ALIVE ? List.of() : node.why(member.name());
+        return new MembersReport.MemberInfo(
+                member.name(),
+                label(member.status()),
+                member.address().toString(),
+                member.tags().asMap(),
+                describe(node.services().nodeChecks(member.name())),
+                evidence.isEmpty() ? "" : evidence.getLast().describe(),
+                member.status() == Status.FAILED ? successors.getOrDefault(member.name(), "") : "");
+    }
+
+    static List<CheckInfo> describe(List<Service.Check> checks) {
+        return checks.stream()
+                .map(check -> new CheckInfo(
+                        check.id(), check.name(), check.type(), label(check.health()), check.output(), check.notes()))
+                .toList();
+    }
+
     HealthReport health(boolean all) {
         if (!all) return new HealthReport(node.name(), List.of(ownHealth()), Map.of());
         var answers = peers.askAll(new PeerRequest.OwnHealth());
+        answers.errors().keySet().removeAll(replacements.successors().keySet());
         return new HealthReport(node.name(), List.copyOf(answers.values().values()), answers.errors());
     }
 

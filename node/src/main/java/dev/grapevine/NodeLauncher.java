@@ -156,7 +156,7 @@ final class NodeLauncher {
             if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store);
             if (logger != null) logger.started(binding.address(), settings);
             String unresolved = lookup == null ? null : lookup.unresolvedName();
-            if (logger != null && unresolved != null) logger.warn(HealthReasons.unresolved(unresolved));
+            if (logger != null && unresolved != null) logger.info(HealthReasons.unresolved(unresolved));
             driver = binding.run(hosted, driverSettings(), router);
             if (tls != null) tls.watch(driver);
             if (config.inspectable) driver.command(new NodeCommand.AllowDiagnosis(VERSION));

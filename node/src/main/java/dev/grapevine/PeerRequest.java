@@ -19,6 +19,8 @@ sealed interface PeerRequest<R extends Record> {
 
     record OwnEvidence(String member) implements PeerRequest<MemberReports.Account> {}
 
+    record OwnFailureTimes() implements PeerRequest<Replacements.FailureTimes> {}
+
     record OwnRings(String key) implements PeerRequest<RingReports.OpenRings> {}
 
     record OwnTopics(String topic, Paging paging) implements PeerRequest<TopicsReport> {}

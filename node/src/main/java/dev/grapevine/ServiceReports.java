@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 final class ServiceReports {
     private ServiceReports() {}
 
-    static ServicesReport report(Grapevine node, String service, Paging paging) {
+    static ServicesReport report(Grapevine node, Set<String> replaced, String service, Paging paging) {
         ServiceRegistry registry = node.services();
         Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER); // as the registry finds them
         names.addAll(service.isEmpty() ? registry.names() : Set.of(service));
@@ -26,18 +26,22 @@ final class ServiceReports {
         return new ServicesReport(
                 node.name(),
                 node.health().isCurrent(),
-                page.items().stream().map(ServiceReports::describe).toList(),
+                page.items().stream()
+                        .map(instance -> describe(instance, replaced))
+                        .toList(),
                 page.total(),
                 page.next());
     }
 
-    private static ServicesReport.Instance describe(ServiceRegistry.Instance instance) {
+    private static ServicesReport.Instance describe(ServiceRegistry.Instance instance, Set<String> replaced) {
         Service service = instance.service();
         return new ServicesReport.Instance(
                 service.name(),
                 service.id(),
                 instance.node().name(),
-                MemberReports.label(instance.node().status()),
+                replaced.contains(instance.node().name())
+                        ? "replaced"
+                        : MemberReports.label(instance.node().status()),
                 instance.address(),
                 service.port().orElse(0),
                 service.tags(),
@@ -45,6 +49,8 @@ final class ServiceReports {
                 Stream.concat(service.checks().stream(), instance.nodeChecks().stream())
                         .filter(check -> check.health() != Service.Health.PASSING)
                         .map(check -> check.name() + ": " + check.output())
-                        .toList());
+                        .toList(),
+                service.sortedMetadata(),
+                MemberReports.describe(service.checks()));
     }
 }

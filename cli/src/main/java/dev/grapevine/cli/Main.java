@@ -13,6 +13,7 @@ import dev.grapevine.cli.inspect.ServicesCommand;
 import dev.grapevine.cli.inspect.StateCommand;
 import dev.grapevine.cli.inspect.TopCommand;
 import dev.grapevine.cli.inspect.TopicsCommand;
+import dev.grapevine.cli.inspect.UiCommand;
 import dev.grapevine.cli.inspect.WatchCommand;
 import dev.grapevine.cli.inspect.WhyCommand;
 import dev.grapevine.cli.output.Logging;
@@ -56,6 +57,7 @@ import picocli.CommandLine.ParameterException;
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             AgentCommand.class,
+            UiCommand.class,
             MembersCommand.class,
             HealthCommand.class,
             WhyCommand.class,

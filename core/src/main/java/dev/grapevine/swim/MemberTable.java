@@ -52,6 +52,10 @@ final class MemberTable {
         return state == null ? provenance[row] : state.provenance;
     }
 
+    long insertedNanos(int row) {
+        return provenance[row].atNanos();
+    }
+
     /** Returns past evidence about that member, oldest first; null if it only ever joined. */
     @Nullable
     ArrayDeque<Evidence> history(int row) {

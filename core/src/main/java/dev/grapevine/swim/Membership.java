@@ -9,7 +9,9 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
@@ -449,6 +451,16 @@ public final class Membership {
     /** Returns the evidence for a member's present status, oldest first; empty if the member is unknown. */
     public List<Evidence> why(String name) {
         return memberList.why(name);
+    }
+
+    /** Returns when this node first listed each of these names, in epoch milliseconds. A restart of the member does not change that. */
+    public Map<String, Long> listedSince(List<String> names) {
+        Map<String, Long> times = new LinkedHashMap<>();
+        for (String name : names) {
+            int row = context.table.row(name);
+            if (row >= 0) times.put(name, context.epochMillis(context.table.insertedNanos(row)));
+        }
+        return times;
     }
 
     /** Returns the member's suspicion level (phi); 0 if no probe is outstanding or phi accrual is off. */

@@ -6,7 +6,7 @@ import java.util.Map;
 /**
  * The health of members, as each reports it.
  *
- * @param unreachable why a member that has not left is missing from {@code members}, by name
+ * @param unreachable why a member that has neither left nor been replaced is missing from {@code members}, by name
  */
 public record HealthReport(String node, List<MemberHealth> members, Map<String, String> unreachable) {
     /** @param status {@code HEALTHY}, {@code DEGRADED} or {@code DOWN} */

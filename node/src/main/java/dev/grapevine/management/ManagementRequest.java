@@ -11,6 +11,9 @@ public sealed interface ManagementRequest<R extends Record> {
     /** @param all whether to ask all members */
     record Health(boolean all) implements ManagementRequest<HealthReport> {}
 
+    /** @param status as in {@link MembersReport.MemberInfo}; empty for any */
+    record Members(String status, Paging paging) implements ManagementRequest<MembersReport> {}
+
     record Why(String member) implements ManagementRequest<WhyReport> {}
 
     /** @param key whose owner to report; empty for none */

@@ -1,5 +1,9 @@
 package dev.grapevine.management;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
 /**
  * Selects a page of a sorted list.
  *
@@ -13,5 +17,13 @@ public record Paging(String from, int limit) {
     public Paging {
         if (limit < 1 || limit > MAX_LIMIT)
             throw new IllegalArgumentException("limit must be in 1.." + MAX_LIMIT + ": " + limit);
+    }
+
+    /** Fetches all pages of a report, in order. */
+    public static <R> List<R> all(Function<Paging, R> fetch, Function<R, String> next) {
+        List<R> pages = new ArrayList<>(List.of(fetch.apply(FIRST)));
+        for (String from; !(from = next.apply(pages.getLast())).isEmpty(); )
+            pages.add(fetch.apply(new Paging(from, FIRST.limit)));
+        return pages;
     }
 }

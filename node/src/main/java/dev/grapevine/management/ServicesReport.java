@@ -1,6 +1,7 @@
 package dev.grapevine.management;
 
 import java.util.List;
+import java.util.Map;
 
 /**
  * A page of the service instances in one member's replica, by service and member.
@@ -12,6 +13,7 @@ import java.util.List;
 public record ServicesReport(String node, boolean current, List<Instance> instances, long total, String next) {
     /**
      * One instance.
+     * @param memberStatus {@code replaced} for a failed member that has a successor
      *
      * @param port 0 for none
      * @param health {@code passing}, {@code warning} or {@code critical}
@@ -26,5 +28,7 @@ public record ServicesReport(String node, boolean current, List<Instance> instan
             int port,
             List<String> tags,
             String health,
-            List<String> problems) {}
+            List<String> problems,
+            Map<String, String> metadata,
+            List<CheckInfo> checks) {}
 }

@@ -1,11 +1,21 @@
 package dev.grapevine.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Page;
+import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
+import dev.grapevine.Topic;
 import dev.grapevine.system.Chromium;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -102,6 +112,65 @@ class DashboardIT {
             page.press("#message input", "Enter");
             browser.awaitText("#delivery", "token");
         }
+    }
+
+    @Test
+    void anAgentShowsTheStateAndTheTopicsOfAnApplication() throws Exception {
+        Agent agent = agents.startReady("agent", Map.of());
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        try (Grapevine app = Grapevine.builder("app")
+                        .seeds(agent.node().address().toString())
+                        .start();
+                Chromium browser = new Chromium()) {
+            app.initialSync(TestAgents.TIMEOUT).join();
+            LwwMap<String> prices = app.state().lwwMap("shop/prices?", Codec.STRING);
+            for (int i = 100; i < 210; i++) prices.put("item-" + i, "<b>" + i);
+            prices.put("long", "x".repeat(5_000) + "the end").join();
+            Topic<String> topic = app.topic("orders", Codec.STRING);
+            topic.onMessage(message -> released.join());
+            topic.publish("one").join();
+
+            Page page = browser.page();
+            page.navigate(agent.httpAddress() + "/#/state");
+            page.click("#collections a:text-is('shop/prices?')");
+            browser.awaitText("#entries-part", "111 keys");
+            page.click("#pages button:text-is('Next')");
+            browser.awaitText("#entries", "<b>209");
+            page.fill("#search", "lo");
+            browser.awaitText("#entries-part", "1 key with this prefix");
+            page.click("#entries button");
+            browser.awaitText("#entries", "the end");
+
+            page.click("nav a:text-is('Topics')");
+            browser.awaitText("#topics tr:has-text('orders')", "lags");
+            released.complete(null);
+            browser.awaitText("#topics tr:has-text('orders')", "keeps up");
+
+            app.state().setQuota("shop/prices?", 1_000).join();
+            page.click("#health a:has-text('Collection full')");
+            browser.awaitText(".reason:has-text('COLLECTION_FULL')", "shop/prices?");
+        } finally {
+            released.complete(null);
+        }
+        assertThat(agents.get(agent, "/v1/management/entries?collection=grapevine/external")
+                        .statusCode())
+                .isEqualTo(403);
+        assertThat(agents.get(agent, "/v1/management/state?limit=0").statusCode())
+                .isEqualTo(400);
+    }
+
+    @Test
+    void anAgentWithoutATokenGivesEntriesOnlyToItsOwnHost() throws Exception {
+        Optional<InetAddress> outside = NetworkInterface.networkInterfaces()
+                .flatMap(NetworkInterface::inetAddresses)
+                .filter(ip -> ip instanceof Inet4Address && !ip.isLoopbackAddress())
+                .findFirst();
+        assumeTrue(outside.isPresent(), "needs an address besides loopback");
+        Agent agent = agents.startReady(
+                "a", Map.of("http.address", outside.orElseThrow().getHostAddress() + ":0", "http.open", true));
+
+        assertThat(agents.get(agent, "/v1/management/entries?collection=prices").body())
+                .contains("needs a token");
     }
 
     private void putWithToken(Agent agent, String path, String body) throws Exception {

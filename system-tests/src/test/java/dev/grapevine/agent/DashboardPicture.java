@@ -21,7 +21,7 @@ public final class DashboardPicture {
             register(agents, a, "postgres", "primary");
             register(agents, b, "cache", "sessions");
             Page page = browser.page();
-            page.setViewportSize(1200, 658);
+            page.setViewportSize(1200, 820);
             page.navigate(a.httpAddress() + "/ui");
             browser.awaitText("#services", "3 of 3");
             browser.awaitText("#services", "cache");

@@ -1,27 +1,36 @@
 package dev.grapevine.agent.api;
 
+import static dev.grapevine.agent.http.Route.Methods.READ;
+import static dev.grapevine.agent.http.Route.route;
+
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.CatalogView;
 import dev.grapevine.agent.catalog.Host;
 import dev.grapevine.agent.catalog.Instance;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
+import dev.grapevine.agent.http.Route;
+import dev.grapevine.management.CheckInfo;
+import dev.grapevine.management.MembersReport;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The catalog as the dashboard reads it: counts for everything, and details a page at a time. See {@code openapi.json}. */
-final class DashboardEndpoints {
+/** The catalog as the dashboard reads it: counts for everything, and details a page at a time. The instances of a replaced member do not count. An object answers one request. See {@code openapi.json}. */
+public final class DashboardEndpoints {
     private record Counts(int passing, int warning, int critical) {
         static Counts of(List<Instance> instances) {
             Map<Health, Integer> counts = new TreeMap<>();
@@ -33,14 +42,12 @@ final class DashboardEndpoints {
         }
     }
 
-    private record Summary(List<ServiceSummary> services, List<HostSummary> hosts) {}
+    private record Summary(List<ServiceSummary> services, List<HostSummary> hosts, Map<String, String> replaced) {}
 
     private record ServiceSummary(String name, Counts counts, Set<String> tags) {}
 
     private record HostSummary(
             String name, String address, boolean external, String health, String reason, int instances) {}
-
-    private record CheckInfo(String id, String name, String type, String health, String output, String notes) {}
 
     private record HostInfo(
             String name,
@@ -65,25 +72,52 @@ final class DashboardEndpoints {
             List<CheckInfo> checks,
             HostInfo host) {}
 
-    private record InstancePage(Counts counts, int matching, List<InstanceInfo> instances) {}
+    private record InstancePage(Counts counts, int matching, List<InstanceInfo> instances, List<String> replaced) {}
 
-    private final Catalog catalog;
+    private final CatalogView catalog;
+    private final Consumer<Boolean> requireServable;
+    private final Map<String, MembersReport.MemberInfo> failed;
+    private final Map<String, String> successors = new TreeMap<>();
 
-    DashboardEndpoints(Catalog catalog) {
+    private DashboardEndpoints(CatalogView catalog, Consumer<Boolean> requireServable) {
         this.catalog = catalog;
+        this.requireServable = requireServable;
+        this.failed = catalog.failedMembers();
+        for (MembersReport.MemberInfo member : failed.values())
+            if (!member.successor().isEmpty()) successors.put(member.name(), member.successor());
     }
 
-    Response summary(Request request) {
+    /**
+     * Returns the routes.
+     *
+     * @param requireServable is told whether a result has any content, and throws if it may not be served
+     */
+    public static List<Route> routes(Supplier<CatalogView> catalog, Consumer<Boolean> requireServable) {
+        Supplier<DashboardEndpoints> current = () -> new DashboardEndpoints(catalog.get(), requireServable);
+        return List.of(
+                route(READ, "/v1/summary", request -> current.get().summary()),
+                route(READ, "/v1/instances", request -> current.get().instances(request)),
+                route(READ, "/v1/hosts/<name>", request -> current.get().host(request)));
+    }
+
+    private List<Instance> withoutReplaced(List<Instance> instances) {
+        return instances.stream()
+                .filter(instance -> !successors.containsKey(instance.host().name()))
+                .toList();
+    }
+
+    private Response summary() {
         List<ServiceSummary> services = new ArrayList<>();
         for (String name : serviceNames()) {
-            List<Instance> instances = catalog.instances(name);
+            List<Instance> instances = withoutReplaced(catalog.instances(name));
             Set<String> tags = new TreeSet<>();
             for (Instance instance : instances) tags.addAll(instance.service().tags());
             services.add(new ServiceSummary(name, Counts.of(instances), tags));
         }
-        BlockingQuery.requireServable(catalog, !services.isEmpty());
+        requireServable.accept(!services.isEmpty());
         List<HostSummary> hosts = catalog.hosts().stream()
                 .filter(host -> host.member() == null || host.health() != Health.PASSING)
+                .filter(host -> !successors.containsKey(host.name()))
                 .map(host -> new HostSummary(
                         host.name(),
                         host.address(),
@@ -92,21 +126,22 @@ final class DashboardEndpoints {
                         Diagnosis.of(host),
                         catalog.servicesOf(host).size()))
                 .toList();
-        return Response.json(new Summary(services, hosts));
+        return Response.json(new Summary(services, hosts, successors));
     }
 
-    Response host(Request request) {
+    private Response host(Request request) {
         String name = request.pathParam();
         Host host = catalog.host(name).orElse(null);
-        BlockingQuery.requireServable(catalog, host != null);
+        requireServable.accept(host != null);
         if (host == null) throw new HttpException(404, "unknown host '" + name + "'");
         return Response.json(hostInfo(host));
     }
 
-    Response instances(Request request) {
+    private Response instances(Request request) {
         int limit = limit(request);
-        List<Instance> selected = select(request);
-        BlockingQuery.requireServable(catalog, !selected.isEmpty());
+        List<Instance> all = select(request);
+        List<Instance> selected = withoutReplaced(all);
+        requireServable.accept(!selected.isEmpty());
         String search = request.query("search").toLowerCase(Locale.ROOT);
         List<Instance> matching = selected.stream()
                 .filter(instance ->
@@ -120,7 +155,12 @@ final class DashboardEndpoints {
                 .map(instance -> instanceInfo(
                         instance, hosts.computeIfAbsent(instance.host().name(), name -> hostInfo(instance.host()))))
                 .toList();
-        return Response.json(new InstancePage(Counts.of(selected), matching.size(), page));
+        List<String> replaced = all.stream()
+                .map(instance -> instance.host().name())
+                .filter(successors::containsKey)
+                .distinct()
+                .toList();
+        return Response.json(new InstancePage(Counts.of(selected), matching.size(), page, replaced));
     }
 
     private static int limit(Request request) {
@@ -185,10 +225,8 @@ final class DashboardEndpoints {
     private HostInfo hostInfo(Host host) {
         String failure = host.isLive()
                 ? null
-                : catalog.node()
-                        .describe(host.name())
-                        .lines()
-                        .reduce((earlier, later) -> later)
+                : Optional.ofNullable(failed.get(host.name()))
+                        .map(MembersReport.MemberInfo::evidence)
                         .orElse("");
         return new HostInfo(
                 host.name(),

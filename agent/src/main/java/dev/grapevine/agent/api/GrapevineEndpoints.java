@@ -11,7 +11,6 @@ import dev.grapevine.Topic;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Json;
-import dev.grapevine.agent.http.MemberEvidence;
 import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
@@ -34,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** The endpoints that Consul does not have: evidence, membership views, topics and queries. See {@code openapi.json}. */
+/** The endpoints that Consul does not have: membership views, topics and queries. See {@code openapi.json}. */
 final class GrapevineEndpoints {
     /** The RPC that returns the members that an agent does not consider alive. */
     private static final String VIEW_HANDLER = "grapevine/view";
@@ -99,6 +98,7 @@ final class GrapevineEndpoints {
         return Response.json(new ServerStatus(
                 "Grapevine",
                 node.name(),
+                true,
                 null,
                 health.reasons().stream().map(NodeHealth.Reason::message).toList(),
                 catalog.isReady(),
@@ -112,14 +112,6 @@ final class GrapevineEndpoints {
                 VIEW_HANDLER,
                 new byte[0],
                 (response, respondedNanos) -> MemberView.of(response.member(), Json.readStringMap(response.value())))));
-    }
-
-    Response why(Request request) {
-        String name = request.pathParam();
-        if (!Member.isValidName(name) || node.member(name).isEmpty())
-            throw new HttpException(404, "unknown member '" + name + "'");
-        return Response.json(
-                new MemberEvidence(name, node.describe(name).lines().toList()));
     }
 
     Response publish(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {

@@ -35,7 +35,7 @@ public final class Routes {
     private final EventEndpoints events;
     private final MetricsEndpoint metrics;
     private final GrapevineEndpoints grapevine;
-    private final DashboardEndpoints dashboard;
+    private final ManagementEndpoints management;
 
     /**
      * Creates the endpoints, which subscribe to the node.
@@ -64,7 +64,7 @@ public final class Routes {
         this.events = new EventEndpoints(catalog, stream);
         this.metrics = new MetricsEndpoint(catalog.node());
         this.grapevine = new GrapevineEndpoints(catalog);
-        this.dashboard = new DashboardEndpoints(catalog);
+        this.management = new ManagementEndpoints(catalog.node().management("the dashboard"), authenticated);
     }
 
     /** Returns all routes, in the order in which they are matched. */
@@ -121,15 +121,13 @@ public final class Routes {
                 consul(READ, "/v1/event/list", events::list),
                 route(READ, "/v1/members", grapevine::members),
                 route(READ, "/v1/services", grapevine::services),
-                route(READ, "/v1/summary", dashboard::summary),
-                route(READ, "/v1/instances", dashboard::instances),
-                route(READ, "/v1/hosts/<name>", dashboard::host),
                 route(READ, "/v1/state", grapevine::state),
                 route(READ, "/v1/views", grapevine::views),
-                route(READ, "/v1/why/<member>", grapevine::why),
                 route(POST, "/v1/topics/<topic>", grapevine::publish),
                 route(POST, "/v1/queries/<name>", grapevine::query),
                 new Route(GET, "/v1/events", stream.stream())));
+        routes.addAll(DashboardEndpoints.routes(() -> catalog, found -> BlockingQuery.requireServable(catalog, found)));
+        routes.addAll(management.routes());
         routes.addAll(Unsupported.routes());
         routes.addAll(Dashboard.routes());
         return routes;

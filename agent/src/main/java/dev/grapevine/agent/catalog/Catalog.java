@@ -4,6 +4,9 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.MembersReport;
+import dev.grapevine.management.Paging;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
@@ -22,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Clients treat an empty result as authoritative, so none is returned before the initial sync has completed. If no
  * seed responds, non-empty results are served and all other queries fail.
  */
-public final class Catalog {
+public final class Catalog implements CatalogView {
     /** The {@link BlockingQueryIndex} resource for the service list. */
     public static final String SERVICES = "/services";
 
@@ -199,6 +203,7 @@ public final class Catalog {
     }
 
     /** Returns all hosts, except members that have left, sorted by name. */
+    @Override
     public List<Host> hosts() {
         return merge(memberHosts(), external.hosts(), Comparator.comparing(Host::name));
     }
@@ -217,6 +222,7 @@ public final class Catalog {
     }
 
     /** Returns the host with this name, in any case. */
+    @Override
     public Optional<Host> host(String name) {
         return Optional.of(name)
                 .filter(Member::isValidName)
@@ -234,6 +240,7 @@ public final class Catalog {
     }
 
     /** Returns the services of a host, sorted by id. */
+    @Override
     public List<Service> servicesOf(Host host) {
         return host.member() == null
                 ? external.servicesOf(host.name())
@@ -241,6 +248,7 @@ public final class Catalog {
     }
 
     /** Returns the names of all services in ascending order, in each spelling that an instance uses. */
+    @Override
     public Set<String> serviceNames() {
         Set<String> names = new TreeSet<>(node.services().names());
         names.addAll(external.serviceNames());
@@ -248,6 +256,7 @@ public final class Catalog {
     }
 
     /** Returns all instances of a service, whatever their health, sorted by host and id. Its name may be in any case. */
+    @Override
     public List<Instance> instances(String service) {
         List<Instance> ofMembers = node.services().find(service).stream()
                 .map(instance -> new Instance(hostOf(instance.node(), instance.nodeChecks()), instance.service()))
@@ -278,5 +287,15 @@ public final class Catalog {
                     tags.computeIfAbsent(name, key -> new TreeSet<>())
                             .addAll(instance.service().tags());
         return tags;
+    }
+
+    @Override
+    public Map<String, MembersReport.MemberInfo> failedMembers() {
+        return Paging.all(
+                        page -> node.management("the dashboard").ask(new ManagementRequest.Members("failed", page)),
+                        MembersReport::next)
+                .stream()
+                .flatMap(page -> page.members().stream())
+                .collect(Collectors.toMap(MembersReport.MemberInfo::name, member -> member));
     }
 }

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param system {@code Grapevine}, or the system that is being inspected
  * @param source the agent's name, or the address of the node that supplied an inspector's member list
- * @param health whether an inspected system works; null for an agent
+ * @param agent whether the server is an agent, and so a member
+ * @param health whether an inspected system works; null for Grapevine
  * @param warnings problems in the cluster that need an operator's attention
  * @param ready whether the initial sync has completed
  * @param isolatedSince since when no other member has responded, in ISO 8601; null if some do
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public record ServerStatus(
         String system,
         String source,
+        boolean agent,
         @Nullable Health health,
         List<String> warnings,
         boolean ready,

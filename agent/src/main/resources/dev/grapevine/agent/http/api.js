@@ -10,8 +10,11 @@ export async function api(path, { timeoutMillis = 15000, ...options } = {}) {
     .catch(() => { throw new Error('the server does not respond'); });
   if (response.status === 404) return null;
   if (!response.ok) throw new Error((await response.text()).trim());
-  return response.json();
+  // A fencing token may have more digits than a number holds.
+  return JSON.parse(await response.text(), path.startsWith('management/rings') ? keepLongIntegers : undefined);
 }
+
+const keepLongIntegers = (key, value, context) => typeof value === 'number' && value > Number.MAX_SAFE_INTEGER ? context?.source ?? value : value;
 
 const sleep = millis => new Promise(resolve => setTimeout(resolve, millis));
 

@@ -1,9 +1,9 @@
 // The instances of a service or a host, each with the reason for its health.
 import { useResource } from './api.js';
-import { elements, h, hint, labels, memberLink, pairs, progress, serviceLink, status, usePaging } from './widgets.js';
+import { elements, facts, h, hint, labels, memberLink, memberLinks, pairs, progress, serviceLink, status, usePaging } from './widgets.js';
 
 const { useEffect, useState } = preactHooks;
-const { b, dd, details, div, dl, dt, li, p, pre, span, summary, ul } = elements;
+const { b, details, div, li, p, pre, span, summary, ul } = elements;
 
 /** The agent filters, sorts and pages, so that the browser never loads the whole catalog. */
 export function useInstances(query) {
@@ -21,9 +21,6 @@ export const checkRows = (checks, prefix = '') => checks.map(check => li({ key: 
   b(prefix + check.name), ' ', span({ class: 'hint' }, [check.type, check.id].filter(Boolean).join(' · ')),
   check.notes && hint(check.notes),
   check.output ? pre(check.output) : hint('No output.'))));
-
-/** A list of terms, without those that have no value. */
-export const facts = terms => dl(Object.entries(terms).map(([term, value]) => value?.length > 0 && [dt(term), dd(value)]));
 
 function endpoint({ address, port }) {
   return !port ? address : (address.includes(':') ? '[' + address + ']' : address) + ':' + port;
@@ -61,7 +58,7 @@ export function Instances({ service, host, search }) {
   const [limit, more] = usePaging('instances', 50);
   const resource = useInstances({ ...service ? { service } : { host }, search, limit });
   if (!resource.data) return progress(resource);
-  const { counts, matching, instances } = resource.data;
+  const { counts, matching, instances, replaced } = resource.data;
   const present = ['critical', 'warning', 'passing'].filter(health => counts[health]);
   return div({ class: resource.error ? 'stale' : '' },
     progress(resource),
@@ -73,5 +70,6 @@ export function Instances({ service, host, search }) {
       startsOpen: matching === 1 || (service ? instance.health !== 'passing' : isFailing(instance)),
       title: service ? instance.id + ' on ' + instance.host.name : instance.service + (instance.id === instance.service ? '' : ' (' + instance.id + ')'),
     }))),
-    more(matching));
+    more(matching),
+    replaced.length > 0 && div({ id: 'replaced', class: 'hint' }, 'History: it also ran on members that have been replaced: ', memberLinks(replaced)));
 }

@@ -34,7 +34,7 @@ function Listing({ name, search }) {
   const resource = useResource(path(name, search ? '&keys' : '&keys&separator=/'), OPTIONS);
   const found = (resource.data ?? []).filter(key => key !== name && matches(search, key.slice(name.length)));
   return div(
-    progress(resource) || !found.length && hint(search ? 'No key matches the search.' : 'There are no keys here.'),
+    progress(resource) || !found.length && hint(search ? 'No key matches the search.' : 'The store has no keys here.'),
     resource.data?.includes(name) && h(Value, { name }), // a prefix can be a key too
     ul({ id: 'keys', class: 'rows' }, found.slice(0, limit).map(key => li({ key }, a({ href: href('keys', key) }, key.slice(name.length))))),
     more(found.length));
@@ -43,6 +43,7 @@ function Listing({ name, search }) {
 export function Keys({ name, search }) {
   const parts = name.match(/[^/]*\/|[^/]+/g) ?? [];
   return panel('keys', 'Keys',
+    hint('This is the store behind Consul\'s KV API. The maps, sets and counters of applications are under ', a({ href: href('state') }, 'State'), '.'),
     name && nav({ 'aria-label': 'Prefixes', class: 'crumbs' }, a({ href: href('keys') }, 'all keys'),
       parts.map((part, i) => [' › ', i === parts.length - 1 ? part : a({ href: href('keys', parts.slice(0, i + 1).join('')) }, part)])),
     h(name === '' || name.endsWith('/') ? Listing : Value, { name, search }));

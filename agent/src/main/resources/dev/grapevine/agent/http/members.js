@@ -7,27 +7,30 @@ const { td, tr } = elements;
 
 export const tagsOf = member => Object.entries(member.tags).filter(([, value]) => value).map(tag => tag.join('='));
 
-/** Adds the external hosts, and to each member the health of its node checks if they are not passing. */
-function merge(members = [], hosts = []) {
+export const replacedNames = members => new Set(members.data?.filter(member => member.successor).map(member => member.name));
+
+/** Adds the external hosts, and to each member the health that it reports, or else that of its node checks, if that is not good. */
+function merge(members = [], hosts = [], answers = []) {
   const health = new Map(hosts.filter(host => host.health !== 'passing').map(host => [host.name, host.health]));
+  for (const { member, status } of answers) if (status !== 'HEALTHY') health.set(member, status.toLowerCase());
   const external = hosts.filter(host => host.external).map(({ name, address }) => ({ name, address, status: 'external', tags: {} }));
-  const rank = member => Math.max(severity(member.status), severity(member.health || 'passing'));
+  const rank = member => Math.max(severity(member.status), member.health ? severity(member.health) : -1);
   return [...members, ...external]
     .map(member => ({ ...member, details: [...member.services ?? [], ...tagsOf(member)],
-      health: member.status !== 'failed' && health.get(member.name) || '' }))
+      health: !['failed', 'replaced'].includes(member.status) && health.get(member.name) || '' }))
     .sort((x, y) => rank(y) - rank(x));
 }
 
-export function Members({ members, summary, search, isAgent, isBrief, first = 50 }) {
+export function Members({ members, summary, health, search, isGrapevine, isBrief, first = 50 }) {
   // A crawl of Bitcoin may find 100,000 members.
   const [limit, more] = usePaging('members', first, 1000);
-  const all = useMemo(() => merge(members.data, summary.data?.hosts), [members.data, summary.data]);
+  const all = useMemo(() => merge(members.data, summary.data?.hosts, health.data?.members), [members.data, summary.data, health.data]);
   const found = all.filter(member => matches(search, member.name, member.address, member.status, member.health, ...member.details));
   const hasAddress = all.some(member => member.address !== member.name);
   const hasRtt = !isBrief && all.some(member => millis(member.rttMillis));
   return panel('members', 'Members',
     members.data ? !found.length && hint('No member matches the search.') : progress(members),
-    grid('members', ['name', 'status', hasAddress && 'address', hasRtt && ['RTT', 'number'], [isAgent ? 'services, tags' : 'tags', 'rest']],
+    grid('members', ['name', 'status', hasAddress && 'address', hasRtt && ['RTT', 'number'], [isGrapevine ? 'services, tags' : 'tags', 'rest']],
       found.slice(0, limit).map(member => tr({ key: member.name },
         td({ class: 'name' }, memberLink(member.name)),
         td(status(member.status), member.health && [' ', status(member.health)]),

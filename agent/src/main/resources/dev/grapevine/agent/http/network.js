@@ -1,5 +1,6 @@
 // How the members see and reach each other.
 import { useResource } from './api.js';
+import { replacedNames } from './members.js';
 import { MAX_LABELS, Tracing } from './tracing.js';
 import { Traffic } from './traffic.js';
 import { elements, grid, h, hint, memberLink, millis, panel, status, usePaging } from './widgets.js';
@@ -9,7 +10,7 @@ const { circle, details, div, g, li, p, summary, svg, td, text, title, tr, ul } 
 const group = members => members.length <= 2 ? members.join(', ') : details(summary(members.length + ' members'), members.join(', '));
 
 /** A column per distinct view, the most common first, and a row per suspected member. */
-export function MembershipViews({ isAgent }) {
+export function MembershipViews({ isAgent, members }) {
   // An agent has to ask every member.
   const resource = useResource('views', { affectedBy: event => event.type === 'member', ...isAgent ? { throttleMillis: 5000, pollMillis: 30000 } : { pollMillis: 2000 } });
   const [rows, moreRows] = usePaging('views', 25);
@@ -17,7 +18,8 @@ export function MembershipViews({ isAgent }) {
   if (!resource.data?.length) return null;
   const views = resource.data.filter(view => !view.error).sort((x, y) => y.members.length - x.members.length);
   const responding = views.reduce((sum, view) => sum + view.members.length, 0);
-  const suspected = [...new Set(views.flatMap(view => Object.keys(view.suspicions)))].sort();
+  const replaced = replacedNames(members);
+  const suspected = [...new Set(views.flatMap(view => Object.keys(view.suspicions)))].filter(name => !replaced.has(name)).sort();
   const inferred = views.reduce((sum, view) => sum + (view.inferred ? view.members.length : 0), 0);
   const shown = views.slice(0, columns);
   return panel('views', 'Membership views',

@@ -1,5 +1,6 @@
 // The overview: what needs attention, and then the start of each list.
 import { Events } from './events.js';
+import { Health } from './health.js';
 import { useInstances } from './instances.js';
 import { Members } from './members.js';
 import { MembershipViews, RttMap } from './network.js';
@@ -26,23 +27,24 @@ function Problems({ members, summary, search, isStale }) {
         service + (id === service ? '' : ' (' + id + ')') + ' on ' + host.name) })),
   ].sort((x, y) => severity(y.health) - severity(x.health));
   const isEmpty = !problems.length && summary.data && failing.data && members.data && !failing.error;
-  return panel('problems', 'Needs attention',
+  return panel('problems', 'Failures and checks',
     progress(failing),
     isEmpty && (search ? hint('No problem matches the search.')
       : isStale ? hint('Unknown: this page is not up to date.')
-      : p(status('passing', 'No member has failed, and all checks are passing.'))),
+      : p(status('passing', 'No member is missing, and all checks are passing.'))),
     ul({ id: 'problems', class: 'rows' }, problems.slice(0, limit).map(({ key, health, link, reason }) =>
       li({ key }, status(health), span(link, ': ', reason)))),
     more(hosts.length + (failing.data?.matching ?? 0)));
 }
 
 export function Overview(props) {
-  const { isAgent, warnings } = props;
-  return div({ class: isAgent ? 'columns' : 'columns inspector' },
-    warnings.length > 0 && panel('warnings', 'Warnings', ul({ id: 'warnings' }, [...new Set(warnings)].map(warning => li(warning)))),
-    isAgent && h(Problems, props),
-    isAgent && h(Services, { ...props, first: 10 }),
-    h(Members, { ...props, first: isAgent ? 10 : 25, isBrief: isAgent }),
+  const { isGrapevine, warnings } = props;
+  return div({ class: isGrapevine ? 'columns' : 'columns inspector' },
+    isGrapevine ? h(Health, { ...props, view: '' })
+      : warnings.length > 0 && panel('warnings', 'Warnings', ul({ id: 'warnings' }, [...new Set(warnings)].map(warning => li(warning)))),
+    isGrapevine && h(Problems, props),
+    isGrapevine && h(Services, { ...props, first: 10 }),
+    h(Members, { ...props, first: isGrapevine ? 10 : 25, isBrief: isGrapevine }),
     h(Events, { ...props, first: 10 }),
-    !isAgent && [h(MembershipViews, props), h(RttMap, props)]);
+    !isGrapevine && [h(MembershipViews, props), h(RttMap, props)]);
 }

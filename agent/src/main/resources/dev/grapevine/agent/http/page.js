@@ -1,36 +1,44 @@
-// The dashboard of an agent or an inspector: the header, and the view that the URL names.
+// The dashboard of an agent, of `grapevine ui` or of an inspector: the header, and the view that the URL names.
 import { embedded, useResource } from './api.js';
 import { Events } from './events.js';
+import { verdict } from './health.js';
 import { Keys } from './keys.js';
 import { Member } from './member.js';
 import { Members } from './members.js';
 import { Network } from './network.js';
 import { Overview } from './overview.js';
+import { useReport } from './reports.js';
+import { Rings } from './rings.js';
 import { href, useRoute } from './router.js';
 import { Service, Services } from './services.js';
+import { Collection, State } from './state.js';
+import { Topics } from './topics.js';
 import { count, elements, h, hint, progress, severity } from './widgets.js';
 
-const { useEffect, useRef } = preactHooks;
+const { useEffect, useMemo, useRef } = preactHooks;
 const { a, div, h1, header, input, main, nav, p } = elements;
 
-/** `list` renders a view's own URL, and `item` one with a name. An inspector has no services, keys or traffic. */
+/** `list` renders a view's own URL, and `item` one with a name. `needs` names a flag of the server. */
 const VIEWS = [
   { path: '', title: 'Overview', list: Overview },
-  { path: 'services', title: 'Services', list: Services, item: Service, agentOnly: true },
+  { path: 'services', title: 'Services', list: Services, item: Service, needs: 'isGrapevine' },
   { path: 'members', title: 'Members', list: Members, item: Member },
-  { path: 'keys', title: 'Keys', list: Keys, item: Keys, agentOnly: true },
+  { path: 'rings', title: 'Rings', list: Rings, needs: 'isGrapevine' },
+  { path: 'state', title: 'State', list: State, item: Collection, needs: 'isGrapevine' },
+  { path: 'topics', title: 'Topics', list: Topics, item: Topics, needs: 'isGrapevine' },
+  { path: 'keys', title: 'Keys', list: Keys, item: Keys, needs: 'isAgent' },
   { path: 'events', title: 'Events', list: Events },
-  { path: 'network', title: 'Network', list: Network, agentOnly: true },
+  { path: 'network', title: 'Network', list: Network, needs: 'isAgent' },
 ];
 
 /** Returns why the page may not show the present; empty if it does. */
 function staleness(state, ...others) {
   const failed = [state, ...others].find(resource => resource.error);
-  const { error, isolatedSince } = state.data ?? {};
+  const { error, isolatedSince, source } = state.data ?? {};
   if (state.error || failed && !error)
     return 'No updates: ' + failed.error + '.' + (failed.time ? ' This is the last known state, from ' + failed.time.toLocaleTimeString() + '.' : '');
   return error || (isolatedSince
-    ? 'No member has responded to this agent since ' + new Date(isolatedSince).toLocaleTimeString() + ': it may be partitioned, and this page out of date.' : '');
+    ? 'No member has responded to ' + source + ' since ' + new Date(isolatedSince).toLocaleTimeString() + ': it may be partitioned, and this page out of date.' : '');
 }
 
 function totals(members, summary) {
@@ -42,18 +50,26 @@ function totals(members, summary) {
   ].filter(Boolean).join(' · ');
 }
 
+/** Gives the failed members that have a successor a status of their own. */
+const withReplacements = (members, successors = {}) => ({ ...members, data: members.data?.map(member =>
+  member.status === 'failed' && Object.hasOwn(successors, member.name) ? { ...member, status: 'replaced', successor: successors[member.name] } : member) });
+
 const changesMembers = event => event.type === 'member' || event.kind.endsWith('registered');
 
 function App() {
   const [route, setSearch] = useRoute();
   const state = useResource('state', { pollMillis: 2000, timeoutMillis: 5000, affectedBy: event => event.type === 'state' });
-  const { system, source, health, warnings = [] } = state.data ?? {};
-  const isAgent = system === 'Grapevine';
+  const { system, source, warnings = [], agent: isAgent } = state.data ?? {};
+  const isGrapevine = system === 'Grapevine';
   // Each RTT costs the agent a lookup, so only the views that show them ask.
   const hasRtt = route.view === 'network' || route.view === 'members' && !route.name;
-  const members = useResource(system && 'members' + (hasRtt ? '?rtt' : ''), { affectedBy: changesMembers, pollMillis: isAgent ? 30000 : 2000 });
-  const summary = useResource(isAgent && 'summary', { pollMillis: 10000 });
-  const views = VIEWS.filter(view => isAgent || !view.agentOnly);
+  const listed = useResource(system && 'members' + (hasRtt ? '?rtt' : ''), { affectedBy: changesMembers, pollMillis: isAgent ? 30000 : 2000 });
+  const summary = useResource(isGrapevine && 'summary', { pollMillis: isAgent ? 10000 : 2000 });
+  const members = useMemo(() => withReplacements(listed, summary.data?.replaced), [listed, summary.data]);
+  const health = useReport(isGrapevine && 'health', {}, members);
+  const banner = isGrapevine ? verdict({ health, members }) : state.data?.health;
+  const flags = { isGrapevine, isAgent };
+  const views = VIEWS.filter(view => !view.needs || flags[view.needs]);
   const view = views.find(({ path }) => path === route.view);
   const component = route.name ? view?.item : view?.list;
   const title = system ? system + ' · ' + source : 'Grapevine';
@@ -77,11 +93,11 @@ function App() {
       nav({ 'aria-label': 'Views' }, views.map(other => a({ href: href(other.path), 'aria-current': other === view ? 'page' : null }, other.title))),
       input({ id: 'search', type: 'search', placeholder: 'Search this view', 'aria-label': 'Search this view', value: route.search,
         disabled: route.view === 'network', onInput: event => setSearch(event.target.value) }),
-      health && !stale && p({ id: 'health', role: 'status', class: 'is-' + health.status }, health.message),
+      banner && !stale && p({ id: 'health', role: 'status', class: 'is-' + banner.status }, banner.message),
       p({ id: 'error', role: 'alert' }, stale)),
     main({ ref: content, tabIndex: -1 },
       !system ? progress(state)
-        : component ? h(component, { key: address, ...route, isAgent, isStale: !!stale, warnings, members, summary })
+        : component ? h(component, { key: address, ...route, ...flags, isStale: !!stale, warnings, health, members, summary })
         : hint('There is no such view.')));
 }
 

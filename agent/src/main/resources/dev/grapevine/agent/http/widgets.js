@@ -9,14 +9,24 @@ export const elements = new Proxy({}, {
   get: (target, name) => (first, ...rest) => first && typeof first === 'object' && !Array.isArray(first) && !preact.isValidElement(first)
     ? h(name, first, ...rest) : h(name, null, first, ...rest),
 });
-const { a, button, h2, p, section, span, table, tbody, th, thead, tr } = elements;
+const { a, button, dd, details, div, dl, dt, h2, p, section, span, summary, table, tbody, th, thead, time, tr } = elements;
 
-export const count = (n, noun) => n.toLocaleString('en') + ' ' + noun + (n === 1 ? '' : 's');
+function inUnits(value, units) {
+  const [name, size] = Object.entries(units).findLast(([, size], i) => i === 0 || value >= size);
+  return +(value / size).toFixed(value < 10 * size ? 1 : 0) + ' ' + name;
+}
+
+export const bytes = n => inUnits(n, { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 });
+export const duration = time => inUnits(time, { ms: 1, s: 1e3, min: 6e4, h: 36e5, d: 864e5 });
+export const percent = fraction => +(100 * fraction).toFixed(1) + ' %';
+export const number = n => n.toLocaleString('en');
+export const count = (n, noun) => number(n) + ' ' + noun + (n === 1 ? '' : 's');
 export const millis = time => typeof time === 'number' ? time.toFixed(time < 10 ? 1 : 0) + ' ms' : '';
 export const pairs = map => Object.entries(map).map(([key, value]) => key + '=' + value);
 export const matches = (search, ...texts) => !search || texts.some(text => text.toLowerCase().includes(search.toLowerCase()));
 
-const SEVERITIES = new Map([['failed', 3], ['critical', 3], ['suspect', 2], ['warning', 2], ['alive', 0], ['passing', 0], ['external', 0]]);
+const SEVERITIES = new Map([['failed', 3], ['critical', 3], ['down', 3], ['degraded', 2], ['suspect', 2], ['warning', 2], ['alive', 0], ['passing', 0], ['external', 0],
+  ['left', -1], ['replaced', -1]]);
 export const severity = name => SEVERITIES.get(name) ?? 1;
 
 /** A status as a word, a symbol and a color. */
@@ -49,3 +59,22 @@ export function usePaging(id, first, step = 200) {
 /** The first few labels of a table cell, and a link to the view that has all. */
 export const someLabels = (texts, target, max = 6) =>
   [labels(texts.slice(0, max)), texts.length > max && a({ href: target }, texts.length - max + ' more')];
+
+/** A list of terms, without those that have no value. */
+export const facts = terms => dl(Object.entries(terms).map(([term, value]) => value?.length > 0 && [dt(term), dd(value)]));
+
+/** Links to a few members, or a disclosure with many. */
+export function memberLinks(names) {
+  const links = names.map((name, i) => [i > 0 && ', ', memberLink(name)]);
+  return names.length <= 8 ? links : [details(summary(count(names.length, 'member')), links)];
+}
+
+/** Takes pairs of a member's name and the reason why it is missing from a report. */
+export const unanswered = members => [...Map.groupBy(members, ([, cause]) => cause)]
+  .map(([cause, group]) => div(status('warning', 'No answer'), ' from ', memberLinks(group.map(([name]) => name)), ': ' + cause));
+
+/** A fraction as a bar and a number. */
+export const share = (fraction, isAlarming) =>
+  [span({ class: isAlarming ? 'bar critical' : 'bar' }, span({ style: { width: 100 * Math.min(1, fraction) + '%' } })), percent(fraction)];
+
+export const moment = text => time({ dateTime: text }, new Date(text).toLocaleString() + ' (' + duration(Math.max(0, Date.now() - Date.parse(text))) + ' ago)');

@@ -6,7 +6,6 @@ import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.PollOptions;
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -84,13 +83,8 @@ final class InspectOptions {
     }
 
     private ApiServer listen(Output output) throws IOException {
-        try {
-            return api.listen(output.address(httpAddress, HTTP_PORT), System.getenv());
-        } catch (IllegalArgumentException e) {
-            throw output.usageError(e.getMessage());
-        } catch (BindException e) {
-            throw new IOException("--http " + httpAddress + " cannot be used: " + e.getMessage(), e);
-        }
+        return new DashboardServer(System.getenv())
+                .listen(output.address(httpAddress, HTTP_PORT), api.routes(), output);
     }
 
     private void showIfChanged(Output output, SnapshotSource source, String hint)

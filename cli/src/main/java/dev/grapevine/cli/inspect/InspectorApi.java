@@ -4,22 +4,16 @@ import static dev.grapevine.agent.http.Route.Methods.GET;
 import static dev.grapevine.agent.http.Route.Methods.READ;
 import static dev.grapevine.agent.http.Route.route;
 
-import dev.grapevine.agent.http.ApiServer;
-import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.EventStream;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.MemberEvidence;
-import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.Route;
 import dev.grapevine.agent.http.ServerStatus;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -28,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the agent's dashboard, read-only, from the latest snapshot of an inspected cluster. */
@@ -36,26 +29,7 @@ final class InspectorApi {
     private final EventStream events = new EventStream();
     private volatile @Nullable InspectionSnapshot latest;
 
-    /**
-     * Starts the HTTP server.
-     *
-     * @param environment supplies the agent's {@code http} settings, such as {@code GRAPEVINE_HTTP_TOKEN}
-     * @throws IllegalArgumentException if a setting is invalid
-     */
-    ApiServer listen(InetSocketAddress address, Map<String, String> environment) throws IOException {
-        String token = environment.getOrDefault("GRAPEVINE_HTTP_TOKEN", "");
-        AuthFilter.checkProtected(address, token, "true".equals(environment.get("GRAPEVINE_HTTP_OPEN")));
-        Set<String> hostNames = new HashSet<>(AuthFilter.localHostNames());
-        hostNames.addAll(
-                List.of(environment.getOrDefault("GRAPEVINE_HTTP_NAMES", "").split(",")));
-        String chain = environment.getOrDefault("GRAPEVINE_HTTP_CERTIFICATE", "");
-        String key = environment.getOrDefault("GRAPEVINE_HTTP_PRIVATE_KEY", "");
-        SSLContext tls =
-                chain.isEmpty() && key.isEmpty() ? null : ReloadingKeyStore.context(Path.of(chain), Path.of(key));
-        return new ApiServer(address, tls, new AuthFilter(token.isEmpty() ? null : token, hostNames), routes());
-    }
-
-    private List<Route> routes() {
+    List<Route> routes() {
         List<Route> routes = new ArrayList<>(List.of(
                 route(READ, "/v1/state", request -> Response.json(status(requireSnapshot()))),
                 route(
@@ -115,7 +89,7 @@ final class InspectorApi {
                 snapshot.health().status().toString(), snapshot.health().describe(snapshot.system()));
         List<String> lines = new ArrayList<>(snapshot.warnings());
         lines.addAll(snapshot.notes());
-        return new ServerStatus(snapshot.system(), snapshot.source(), health, lines, true, null, null);
+        return new ServerStatus(snapshot.system(), snapshot.source(), false, health, lines, true, null, null);
     }
 
     private static MemberEvidence evidence(InspectionSnapshot snapshot, MemberInfo member) {

@@ -43,13 +43,14 @@ public final class ServicesCommand extends ManagementCommand {
     }
 
     private static List<String> row(ServicesReport.Instance instance) {
+        boolean isReplaced = instance.memberStatus().equals("replaced");
         return List.of(
                 instance.service(),
                 instance.id(),
                 instance.member(),
                 instance.address(),
                 instance.port() == 0 ? "" : String.valueOf(instance.port()),
-                instance.health(),
+                isReplaced ? "replaced" : instance.health(),
                 String.join(" ", instance.tags()),
                 instance.memberStatus().equals("failed")
                         ? "its member has failed"

@@ -60,7 +60,7 @@ final class SnapshotDiff implements InspectOptions.SnapshotSource {
     }
 
     /** Returns the agent's name for this status transition. */
-    private static String kind(String previous, String current) {
+    static String kind(String previous, String current) {
         return switch (current) {
             case "suspect" -> "suspected";
             case "alive" -> previous.equals("suspect") ? "refuted" : previous.equals("unknown") ? "joined" : "returned";

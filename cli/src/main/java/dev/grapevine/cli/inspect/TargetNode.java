@@ -62,6 +62,25 @@ final class TargetNode {
         return exchange(new Inspection.Request(member), InspectionReport::decode, output);
     }
 
+    String address() {
+        return hostAndPort;
+    }
+
+    /** Returns another member of the same cluster, with the same credentials. */
+    TargetNode at(String address) {
+        TargetNode other = new TargetNode();
+        other.hostAndPort = address;
+        other.cluster = cluster;
+        other.certificates = certificates;
+        other.keys = keys;
+        return other;
+    }
+
+    /** Returns whether a key or a certificate is given. */
+    boolean hasCredentials(Output output) throws IOException {
+        return !keys(output).isEmpty() || certificates.load(output) != null;
+    }
+
     /** Returns a client that opens a connection for each request. */
     Management management(Output output) {
         return new Management() {

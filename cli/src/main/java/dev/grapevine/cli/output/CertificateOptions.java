@@ -47,7 +47,7 @@ public final class CertificateOptions {
         return output.validated(() -> Optional.ofNullable(read())).orElse(null);
     }
 
-    private @Nullable TlsCredentials read() {
+    private synchronized @Nullable TlsCredentials read() {
         if (provider == null) {
             List<Path> files = Stream.of(
                             orVariable(ca, "CA"),

@@ -101,10 +101,11 @@ class InspectorDashboardIT {
     @Test
     void enforcesTheSameAccessRulesAsTheAgent() throws Exception {
         InspectorApi api = new InspectorApi();
-        assertThatThrownBy(() -> api.listen(new InetSocketAddress("0.0.0.0", 0), Map.of()))
+        assertThatThrownBy(
+                        () -> new DashboardServer(Map.of()).listen(new InetSocketAddress("0.0.0.0", 0), api.routes()))
                 .hasMessageContaining("GRAPEVINE_HTTP_TOKEN");
-        try (ApiServer server =
-                api.listen(new InetSocketAddress("127.0.0.1", 0), Map.of("GRAPEVINE_HTTP_TOKEN", "t"))) {
+        try (ApiServer server = new DashboardServer(Map.of("GRAPEVINE_HTTP_TOKEN", "t"))
+                .listen(new InetSocketAddress("127.0.0.1", 0), api.routes())) {
             HttpRequest.Builder anonymous = HttpRequest.newBuilder(URI.create(server.address() + "/v1/members"));
             HttpRequest.Builder user = anonymous.copy().header("X-Consul-Token", "t");
             assertThat(status(user))

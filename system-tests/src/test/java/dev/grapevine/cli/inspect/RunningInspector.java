@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs {@code grapevine inspect ... --http} on its own thread. */
+/** Runs {@code grapevine inspect ... --http} or {@code grapevine ui} on its own thread. */
 public final class RunningInspector implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -26,13 +26,28 @@ public final class RunningInspector implements AutoCloseable {
     final String address;
 
     public RunningInspector(String... arguments) throws InterruptedException {
-        List<String> line = new ArrayList<>(List.of("inspect"));
+        this(commandLine("inspect", arguments, "--interval=200ms", "--json"), false);
+    }
+
+    static RunningInspector ui(String... arguments) {
+        return new RunningInspector(commandLine("ui", arguments), true);
+    }
+
+    private static List<String> commandLine(String command, String[] arguments, String... options) {
+        List<String> line = new ArrayList<>(List.of(command));
         line.addAll(List.of(arguments));
-        line.addAll(List.of("--http", "127.0.0.1:0", "--interval", "200ms", "--json"));
+        line.addAll(List.of(options));
+        line.add("--http=127.0.0.1:0");
+        return line;
+    }
+
+    private RunningInspector(List<String> line, boolean keepsOutput) {
         StringWriter err = new StringWriter();
         thread = Thread.ofPlatform()
                 .start(() -> Main.run(
-                        new PrintWriter(Writer.nullWriter()), new PrintWriter(err), line.toArray(String[]::new)));
+                        new PrintWriter(keepsOutput ? err : Writer.nullWriter()),
+                        new PrintWriter(err),
+                        line.toArray(String[]::new)));
         Matcher matcher = Pattern.compile("Open (\\S+) in a browser").matcher("");
         within(TIMEOUT).until(() -> {
             assertThat(thread.isAlive()).as(err::toString).isTrue();
