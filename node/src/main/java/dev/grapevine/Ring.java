@@ -258,8 +258,7 @@ public final class Ring {
 
     void addMetrics(Set<String> down, List<Meters.Sample> samples) {
         State now = state;
-        samples.add(Metric.RING_OWNED.of(
-                isValid(now) ? (double) now.ring.owned().slots().size() / Slots.COUNT : 0, name));
+        samples.add(Metric.RING_OWNED.of(ownedShare(), name));
         samples.add(Metric.RING_REVOCATIONS.of(now.ring.revocation(), name));
         double total = 0;
         double lost = 0;
