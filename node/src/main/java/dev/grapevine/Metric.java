@@ -143,7 +143,6 @@ public enum Metric {
     private final Type type;
     private final String description;
 
-    @SuppressWarnings("ImmutableEnumChecker") // an unmodifiable list
     private final List<String> tags;
 
     Metric(Type type, String description, String... tags) {

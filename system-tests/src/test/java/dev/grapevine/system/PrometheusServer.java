@@ -31,8 +31,12 @@ final class PrometheusServer implements AutoCloseable {
       - {job_name: shop, metrics_path: /actuator/prometheus, static_configs: [{targets: %s}]}
     """.formatted(
                         JsonMapper.shared().writeValueAsString(targets)));
-        process = new ChildProcess(
-                new ProcessBuilder("prometheus", "--web.listen-address=" + address).directory(folder.toFile()));
+        process = new ChildProcess(new ProcessBuilder(
+                        "prometheus",
+                        "--config.file=prometheus.yml",
+                        "--storage.tsdb.path=tsdb",
+                        "--web.listen-address=" + address)
+                .directory(folder.toFile()));
         process.awaitOutput("ready to receive web requests");
     }
 

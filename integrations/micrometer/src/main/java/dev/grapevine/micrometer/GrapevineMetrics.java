@@ -3,7 +3,7 @@ package dev.grapevine.micrometer;
 import dev.grapevine.Grapevine;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.Map;
 
 /**
@@ -18,7 +18,7 @@ import java.util.Map;
  */
 public final class GrapevineMetrics implements MeterBinder, AutoCloseable {
     private final Grapevine node;
-    private final Map<MeterRegistry, RegistryBinding> bindings = new IdentityHashMap<>(); // guarded by this
+    private final Map<MeterRegistry, RegistryBinding> bindings = new HashMap<>(); // guarded by this
 
     public GrapevineMetrics(Grapevine node) {
         this.node = node;
