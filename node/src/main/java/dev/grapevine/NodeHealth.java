@@ -1,4 +1,5 @@
 package dev.grapevine;
+import java.util.TreeSet;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -139,7 +140,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
      */
     public record Reason(Kind kind, List<String> affected, Instant since, String message, String command) {
         public Reason {
-            affected = affected.stream().distinct().sorted().toList();
+            affected = affected.isEmpty() ? List.of() : List.copyOf(new TreeSet<>(affected));
         }
 
         /** Creates a reason for a {@link Check}, with the usual command of its kind. The node sets the time. */

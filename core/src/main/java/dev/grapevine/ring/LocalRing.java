@@ -113,7 +113,7 @@ final class LocalRing {
         listed = context.node().freshSnapshot().members();
         members = members.with(context.ringId(), changedNames(before, listed), context.node()::member);
         warning = isSuppressed
-                ? "gives this node no keys for now, because it keeps losing them: look for pauses and packet loss"
+                ? RingEvent.Changed.DAMPED
                 : members.warning(settings.expected());
         if (warning.isEmpty()
                 && goal.weight() <= 0

@@ -26,7 +26,9 @@ public sealed interface RingEvent extends Event {
             String unavailableReason,
             String warning,
             String arbiterError)
-            implements RingEvent {}
+            implements RingEvent {
+/** The warning of a flapping node. The ring works meanwhile. */
+public static final String DAMPED = "gives this node no keys for now, because it keeps losing them: look for pauses and packet loss";}
 
     /** This node's ownership now lasts until the deadline. */
     record Renewed(String ring, Deadline until) implements RingEvent {}

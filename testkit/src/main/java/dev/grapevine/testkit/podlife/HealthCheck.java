@@ -1,4 +1,6 @@
 package dev.grapevine.testkit.podlife;
+import java.util.Map;
+import java.util.EnumMap;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
@@ -25,7 +27,8 @@ final class HealthCheck implements Application {
     private final Consumer<String> violations;
     private final Set<Grapevine> started = new HashSet<>(); // they have been healthy once
     private double ownedSeconds;
-    private int probes;
+    private int probes; private final Map<Feature, Grapevine> callers = new EnumMap<>(Feature.class); // of the probes under way
+
 
     HealthCheck(Platform platform, Consumer<String> violations) {
         this.platform = platform;
@@ -46,27 +49,28 @@ final class HealthCheck implements Application {
     public void work(Grapevine node, RandomGenerator random) {
         String key = "job-" + probes;
         switch (probes++ % 3) {
-            case 0 -> retry(node, () -> StateCheck.probe(node), platform.now(), Feature.STATE);
-            case 1 -> retry(node, () -> method(node).requestOwner(key, ""), platform.now(), Feature.RPC, Feature.RINGS);
-            default ->
-                retry(
+            case 0 -> probe(node, () -> StateCheck.probe(node), Feature.STATE);
+            case 1 -> probe(node, () -> method(node).requestOwner(key, ""), Feature.RPC, Feature.RINGS);
+            default -> probe(
                         node,
                         () -> node.topic("pod-life", Codec.STRING)
                                 .publish("")
                                 .thenCompose(Topic.Publication::deliveredToAll),
-                        platform.now(),
                         Feature.TOPICS);
         }
     }
 
-    private void retry(Grapevine node, Supplier<CompletableFuture<?>> operation, double since, Feature... features) {
-        if (!serving().contains(node)) return;
-        operation.get().whenComplete((result, error) -> {
-            if (error == null || !serving().contains(node)) return;
-            requireReport(since, node.name() + " gets " + error, features);
-            platform.cluster.after(RETRY_PAUSE, () -> retry(node, operation, since, features));
-        });
-    }
+    /** Repeats an operation until it succeeds, one of each kind at a time. */
+private void probe(Grapevine node, Supplier<CompletableFuture<?>> operation, Feature... features) {
+callers.values().retainAll(serving());
+if (callers.putIfAbsent(features[0], node) == null) attempt(node, operation, platform.now(), features); }
+
+private void attempt(Grapevine node, Supplier<CompletableFuture<?>> operation, double since, Feature... features) {
+if (node.isClosed()) return;
+operation.get().whenComplete((result, error) -> {
+if (error == null || !serving().contains(node)) { callers.remove(features[0], node); return; }
+requireReport(since, node.name() + " gets " + error, features);
+platform.cluster.after(RETRY_PAUSE, () -> attempt(node, operation, since, features)); }); }
 
     /** Takes a sample of a ring's key. */
     void onOwner(boolean hasOwner) {
