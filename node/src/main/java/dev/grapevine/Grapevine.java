@@ -325,7 +325,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /** Adds the check of a feature that is built on this node to its {@link #health}. */
-    public Subscription addHealthCheck(NodeHealth.Check check) {
+    public Subscription onHealthCheck(NodeHealth.Check check) {
         return health.add(Objects.requireNonNull(check, "check must not be null"));
     }
 

@@ -106,7 +106,7 @@ final class MachineHealth {
 
     private void updateQuorum(Membership membership) {
         int live = membership.liveMembers();
-        if (live <= 1 || membership.hasPartialView() || live >= machine.state().quorum()) {
+        if (live <= 1 || membership.hasPartialView() || live > membership.failedMembers()) {
             if (noQuorum != null) noQuorum = null;
         } else if (quorumVersion != membership.version()) {
             quorumVersion = membership.version();
@@ -115,7 +115,7 @@ final class MachineHealth {
                     .map(Member::name)
                     .sorted()
                     .toList();
-            noQuorum = failed.size() < live ? null : HealthReasons.noQuorum(live, failed);
+            noQuorum = HealthReasons.noQuorum(live, failed);
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.grapevine;
-import java.util.TreeSet;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /**
  * How well a node works, and why not; see {@link Grapevine#health}. The failure of other members is not a reason, unless half of them are down.
@@ -72,7 +72,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         RING_UNAVAILABLE(Feature.RINGS, "grapevine rings --addr ADDRESS"),
         /** Keys have had no owner for 20 s, because a listener or a request handler of this node has not let go of them. */
         HANDOFF_STALLED(Feature.RINGS, "jcmd PID Thread.print"),
-        /** A ring has a {@linkplain Ring#configWarning warning}: its members have different options, or none can own keys. */
+        /** A ring has a {@linkplain Ring#configWarning warning}: its members have different options, or keys stay without an owner. */
         RING_DEGRADED(Feature.RINGS, "grapevine rings --addr ADDRESS"),
         /** Calls of the {@link Arbiter} fail, so an exclusive ring stops if a member goes missing. */
         ARBITER_FAILING(Feature.ARBITER, "grapevine rings --addr ADDRESS"),
@@ -163,7 +163,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         }
     }
 
-    /** How a feature reports its health; see {@link Grapevine#addHealthCheck}. It must be thread-safe and must not block. */
+    /** How a feature reports its health; see {@link Grapevine#onHealthCheck}. It must be thread-safe and must not block. */
     @FunctionalInterface
     public interface Check {
         /** Returns what is wrong now. The node merges reasons of the same kind. */

@@ -186,6 +186,10 @@ public final class Ring {
         return warning.isEmpty() ? Optional.empty() : describe(warning);
     }
 
+    boolean isMisconfigured() {
+        return state.ring.isMisconfigured();
+    }
+
     private Optional<String> describe(String predicate) {
         return Optional.of("ring " + name + " " + predicate);
     }

@@ -161,7 +161,9 @@ final class RingRegistry implements NodeHealth.Check {
         for (Ring ring : rings.values()) {
             List<String> name = List.of(ring.name());
             ring.unavailableReason().ifPresent(text -> reasons.add(new Reason(Kind.RING_UNAVAILABLE, name, text)));
-            ring.configWarning().filter(text -> !text.endsWith(RingEvent.Changed.DAMPED)).ifPresent(text -> reasons.add(new Reason(Kind.RING_DEGRADED, name, text)));
+            ring.configWarning()
+                    .filter(text -> ring.isMisconfigured())
+                    .ifPresent(text -> reasons.add(new Reason(Kind.RING_DEGRADED, name, text)));
             ring.arbiterError().ifPresent(text -> reasons.add(new Reason(Kind.ARBITER_FAILING, name, text)));
             if (ring.listeners().isStalled())
                 reasons.add(

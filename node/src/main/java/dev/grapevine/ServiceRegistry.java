@@ -104,7 +104,7 @@ public final class ServiceRegistry {
         for (Member member : node.members()) refreshAll(member.name());
         reaper.registerHandler();
         node.meters().add(this::addMetrics);
-        node.addHealthCheck(() -> List.copyOf(rejections.values()));
+        node.onHealthCheck(() -> List.copyOf(rejections.values()));
     }
 
     /** Returns whether the registry keeps its data under this key of the node state. */

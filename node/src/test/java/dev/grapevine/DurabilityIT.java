@@ -60,6 +60,11 @@ class DurabilityIT {
             return failure.get() != null;
         });
         assertThat(failure.get()).cause().satisfies(DurabilityIT::isStorageFailure);
+        assertThat(node.health()
+                        .reason(NodeHealth.Kind.DISK_FAILING)
+                        .orElseThrow()
+                        .affected())
+                .containsExactly(directory.toString());
         map.put("k", "only in memory").join();
         assertThat(catchThrowable(node::close)).satisfies(DurabilityIT::isStorageFailure);
         assertThat(node.isClosed()).isTrue();

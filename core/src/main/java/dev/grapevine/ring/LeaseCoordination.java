@@ -206,8 +206,10 @@ final class LeaseCoordination implements Coordination {
     private void adopt(Configuration next, RingContext context) {
         boolean votersChanged = next.votersEpoch() != configuration.votersEpoch();
         // One of two voters is evicted only with its own vote, after the other has been away.
-boolean hasConsented = proposer != null && configuration.voters().size() == 2 && next.firstEpoch() == configuration.firstEpoch();
-if (hadEntry && next.entry(process) == null && !next.entries().isEmpty() && !hasConsented) flaps++;
+        boolean hasConsented = proposer != null
+                && configuration.voters().size() == 2
+                && next.firstEpoch() == configuration.firstEpoch();
+        if (hadEntry && next.entry(process) == null && !next.entries().isEmpty() && !hasConsented) flaps++;
         // The voters' term leases may rest on the echoes of others, from before they needed this node's.
         if (!hadEntry && next.entry(process) != null)
             echoUntilNanos =

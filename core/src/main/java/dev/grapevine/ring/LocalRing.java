@@ -112,9 +112,7 @@ final class LocalRing {
         List<Member> before = listed;
         listed = context.node().freshSnapshot().members();
         members = members.with(context.ringId(), changedNames(before, listed), context.node()::member);
-        warning = isSuppressed
-                ? RingEvent.Changed.DAMPED
-                : members.warning(settings.expected());
+        warning = isSuppressed ? RingEvent.Changed.DAMPED : members.warning(settings.expected());
         if (warning.isEmpty()
                 && goal.weight() <= 0
                 && members.live().stream().allMatch(member -> member.ring().weight() == 0))

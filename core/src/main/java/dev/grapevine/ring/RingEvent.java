@@ -27,8 +27,15 @@ public sealed interface RingEvent extends Event {
             String warning,
             String arbiterError)
             implements RingEvent {
-/** The warning of a flapping node. The ring works meanwhile. */
-public static final String DAMPED = "gives this node no keys for now, because it keeps losing them: look for pauses and packet loss";}
+        static final String NOT_EXCLUSIVE = "is not exclusive";
+        static final String DAMPED =
+                "gives this node no keys for now, because it keeps losing them: look for pauses and packet loss";
+
+        /** Returns whether the warning needs an operator. With the other two, the ring works as it should. */
+        public boolean isMisconfigured() {
+            return !warning.isEmpty() && !warning.equals(DAMPED) && !warning.startsWith(NOT_EXCLUSIVE);
+        }
+    }
 
     /** This node's ownership now lasts until the deadline. */
     record Renewed(String ring, Deadline until) implements RingEvent {}

@@ -195,8 +195,8 @@ public final class RingMembers {
                 return "gives " + entry.name() + " the weight " + entry.ring.weight() + ": " + error.get();
         }
         if (ownExpected > 0 || failed.isEmpty()) return "";
-        return "is not exclusive, so keys have a second owner if one of these failed members is only partitioned: "
-                + list(failed);
+        return RingEvent.Changed.NOT_EXCLUSIVE
+                + ", so keys have a second owner if one of these failed members is only partitioned: " + list(failed);
     }
 
     private static String describe(int expected) {

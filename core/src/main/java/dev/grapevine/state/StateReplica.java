@@ -525,11 +525,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         return quotas;
     }
 
-    /** Returns how many members are a quorum. */
-    public int quorum() {
-        return context.members.quorum();
-    }
-
     boolean isPulling(long origin) {
         return puller.isPulling(origin);
     }

@@ -342,6 +342,11 @@ public final class Membership {
         return context.table.live();
     }
 
+    /** Returns the number of failed members. */
+    public int failedMembers() {
+        return context.table.failed();
+    }
+
     /** Returns all known members, including this node, in table order. */
     public List<Member> members() {
         List<Member> members = new ArrayList<>(context.table.size());

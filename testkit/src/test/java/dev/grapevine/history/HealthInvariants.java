@@ -18,24 +18,24 @@ final class HealthInvariants {
     private static final double MAX_PAUSE = 5; // between two calls of one series
 
     /** What the processes that run report together; recorded when it changes. */
-    record Alarms(Set<Feature> features) {}
+    record Alarms(Set<Feature> features) {
+        static void sample(Cluster cluster) {
+            Set<Feature> features = EnumSet.noneOf(Feature.class);
+            for (Instance instance : cluster.history.running())
+                if (!instance.frozen)
+                    instance.node.health().reasons().forEach(reason -> features.add(reason.feature()));
+            List<Event<Alarms>> earlier = cluster.history.events(Alarms.class);
+            if (earlier.isEmpty() || !earlier.getLast().fact().features.equals(features))
+                cluster.history.add(null, new Alarms(features));
+        }
+    }
 
     private record Series(Instance caller, Object target) {}
 
-    static final List<Invariant> ALL = List.of(
-            new Invariant("failures-are-reported", HealthInvariants::failuresAreReported),
-            new Invariant("unowned-keys-are-reported", HealthInvariants::unownedKeysAreReported));
+    static final List<Invariant> ALL =
+            List.of(new Invariant("failures-are-reported", HealthInvariants::failuresAreReported));
 
     private HealthInvariants() {}
-
-    static void sample(Cluster cluster) {
-        Set<Feature> features = EnumSet.noneOf(Feature.class);
-        for (Instance instance : cluster.history.running())
-            if (!instance.frozen) instance.node.health().reasons().forEach(reason -> features.add(reason.feature()));
-        List<Event<Alarms>> earlier = cluster.history.events(Alarms.class);
-        if (earlier.isEmpty() || !earlier.getLast().fact().features.equals(features))
-            cluster.history.add(null, new Alarms(features));
-    }
 
     private static void failuresAreReported(History history, Checks checks) {
         check(history, checks, StateWorkload.Await.class, StateWorkload.Await::reach, Set.of(Feature.STATE));
@@ -48,6 +48,7 @@ final class HealthInvariants {
                 RpcWorkload.AskOwner.class,
                 RpcWorkload.AskOwner::ring,
                 Set.of(Feature.RPC, Feature.RINGS));
+        unownedKeysAreReported(history, checks);
     }
 
     /** Judges each call that ends a series of failures of 30 s, unless a success follows before the next sample. */

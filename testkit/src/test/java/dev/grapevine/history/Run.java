@@ -36,7 +36,7 @@ final class Run {
         Nemesis nemesis = new Nemesis(cluster, rings == null ? instance -> {} : rings::sample);
         Map<Instance, Long> generations = new HashMap<>();
         cluster.every(0.5, () -> cluster.inspect(generations));
-        cluster.every(HealthInvariants.SAMPLE_INTERVAL, () -> HealthInvariants.sample(cluster));
+        cluster.every(HealthInvariants.SAMPLE_INTERVAL, () -> HealthInvariants.Alarms.sample(cluster));
         cluster.every(CALL_INTERVAL, this::callWorkloads);
 
         cluster.coldStart();

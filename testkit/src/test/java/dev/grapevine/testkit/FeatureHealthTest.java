@@ -163,7 +163,7 @@ class FeatureHealthTest {
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aCheckThatThrows(SimulatedCluster cluster) {
-        Subscription check = cluster.node(0).addHealthCheck(() -> {
+        Subscription check = cluster.node(0).onHealthCheck(() -> {
             throw new IllegalStateException();
         });
         assertReported(cluster, Kind.OPERATION_FAILING, check::close);

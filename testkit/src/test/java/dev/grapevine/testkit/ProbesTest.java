@@ -34,7 +34,7 @@ class ProbesTest {
     }
 
     private static Subscription breakDisk(Grapevine node) {
-        return node.addHealthCheck(() -> List.of(new Reason(Kind.DISK_FAILING, List.of(), "full")));
+        return node.onHealthCheck(() -> List.of(new Reason(Kind.DISK_FAILING, List.of(), "full")));
     }
 
     /** Lists each node as it has last registered, for as long as Kubernetes lists the pods of a lost machine. */

@@ -414,9 +414,16 @@ class SelfHealingRingTest {
         }
     }
 
-@ParameterizedTest @CsvSource({"2,0", "2,1", "3,0"})
-void aPodThatWakesUpDoesNotBlameTheOthers(int pods, int paused) {
-start(pods, 1);
-for (int pause = 0; pause < 6; pause++) { cluster.pause(paused); run(5); cluster.resume(paused); run(8); }
-assertThat(keysOf(1 - paused)).isPositive(); }
+    @ParameterizedTest
+    @CsvSource({"2,0", "2,1", "3,0"})
+    void aPodThatWakesUpDoesNotBlameTheOthers(int pods, int paused) {
+        start(pods, 1);
+        for (int pause = 0; pause < 6; pause++) {
+            cluster.pause(paused);
+            run(5);
+            cluster.resume(paused);
+            run(8);
+        }
+        assertThat(keysOf(1 - paused)).isPositive();
+    }
 }

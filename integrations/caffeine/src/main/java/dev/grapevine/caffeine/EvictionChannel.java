@@ -43,7 +43,7 @@ final class EvictionChannel implements AutoCloseable {
                 node.onMember(this::onMember),
                 node.state().nodeState(Codec.STRING).onKeyChange(topic.name(), this::onHasEvicted));
         this.peers = new CachePeers(node, topic.name(), () -> evict.accept(KeyIds.ANY), () -> publish(KeyIds.ANY));
-        this.healthCheck = node.addHealthCheck(new NodeHealth.Check() {
+        this.healthCheck = node.onHealthCheck(new NodeHealth.Check() {
             @Override
             public List<NodeHealth.Reason> reasons() {
                 if (!hasUnsent.get() && !peers.isCutOff()) return List.of();

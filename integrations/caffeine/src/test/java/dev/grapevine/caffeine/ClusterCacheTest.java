@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.math.BigDecimal;
@@ -247,5 +248,24 @@ class ClusterCacheTest {
         caches.get(2).invalidate("k");
         cluster.runFor(Duration.ofSeconds(30));
         assertThat(cached("k")).containsOnlyNulls();
+    }
+
+    @Test
+    void aCacheThatIsCutOffSaysSo() {
+        cluster.runFor(SECOND);
+        Fault partition = cluster.partition(0);
+        cluster.runFor(Duration.ofSeconds(30));
+        assertThat(cluster.node(0)
+                        .health()
+                        .reason(NodeHealth.Kind.CACHE_UNRELIABLE)
+                        .orElseThrow()
+                        .affected())
+                .containsExactly("c");
+        assertThat(cluster.node(1).health().reasons()).isEmpty();
+        partition.heal();
+        cluster.eventually(
+                "healthy",
+                Duration.ofSeconds(60),
+                () -> cluster.node(0).health().reasons().isEmpty());
     }
 }

@@ -8,6 +8,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Service;
 import dev.grapevine.ServiceRegistry;
+import dev.grapevine.Subscription;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.WhyReport;
 import dev.grapevine.micrometer.GrapevineMetrics;
@@ -15,10 +16,16 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -203,5 +210,24 @@ class StarterIT {
                                     .applied())
                             .isTrue();
                 });
+    }
+
+    @Test
+    void theProbesFollowTheNode() {
+        application.withBean(ApplicationAvailabilityBean.class).run(context -> {
+            ApplicationAvailability availability = context.getBean(ApplicationAvailability.class);
+            Grapevine node = context.getBean(Grapevine.class);
+            node.initialSync().join();
+            AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
+            AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+            Subscription fault = node.onHealthCheck(
+                    () -> List.of(new NodeHealth.Reason(NodeHealth.Kind.NAME_CONFLICT, List.of(), "taken")));
+            await().until(() -> availability.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
+            assertThat(availability.getLivenessState()).isEqualTo(LivenessState.CORRECT);
+            fault.close();
+            await().until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+            node.kill();
+            await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
+        });
     }
 }

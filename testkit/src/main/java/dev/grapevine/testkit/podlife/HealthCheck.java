@@ -1,6 +1,4 @@
 package dev.grapevine.testkit.podlife;
-import java.util.Map;
-import java.util.EnumMap;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
@@ -9,8 +7,10 @@ import dev.grapevine.NodeHealth.Feature;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.Topic;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -27,8 +27,8 @@ final class HealthCheck implements Application {
     private final Consumer<String> violations;
     private final Set<Grapevine> started = new HashSet<>(); // they have been healthy once
     private double ownedSeconds;
-    private int probes; private final Map<Feature, Grapevine> callers = new EnumMap<>(Feature.class); // of the probes under way
-
+    private int probes;
+    private final Map<Feature, Grapevine> callers = new EnumMap<>(Feature.class); // of the probes under way
 
     HealthCheck(Platform platform, Consumer<String> violations) {
         this.platform = platform;
@@ -51,7 +51,8 @@ final class HealthCheck implements Application {
         switch (probes++ % 3) {
             case 0 -> probe(node, () -> StateCheck.probe(node), Feature.STATE);
             case 1 -> probe(node, () -> method(node).requestOwner(key, ""), Feature.RPC, Feature.RINGS);
-            default -> probe(
+            default ->
+                probe(
                         node,
                         () -> node.topic("pod-life", Codec.STRING)
                                 .publish("")
@@ -61,16 +62,22 @@ final class HealthCheck implements Application {
     }
 
     /** Repeats an operation until it succeeds, one of each kind at a time. */
-private void probe(Grapevine node, Supplier<CompletableFuture<?>> operation, Feature... features) {
-callers.values().retainAll(serving());
-if (callers.putIfAbsent(features[0], node) == null) attempt(node, operation, platform.now(), features); }
+    private void probe(Grapevine node, Supplier<CompletableFuture<?>> operation, Feature... features) {
+        callers.values().retainAll(serving());
+        if (callers.putIfAbsent(features[0], node) == null) attempt(node, operation, platform.now(), features);
+    }
 
-private void attempt(Grapevine node, Supplier<CompletableFuture<?>> operation, double since, Feature... features) {
-if (node.isClosed()) return;
-operation.get().whenComplete((result, error) -> {
-if (error == null || !serving().contains(node)) { callers.remove(features[0], node); return; }
-requireReport(since, node.name() + " gets " + error, features);
-platform.cluster.after(RETRY_PAUSE, () -> attempt(node, operation, since, features)); }); }
+    private void attempt(Grapevine node, Supplier<CompletableFuture<?>> operation, double since, Feature... features) {
+        if (node.isClosed()) return;
+        operation.get().whenComplete((result, error) -> {
+            if (error == null || !serving().contains(node)) {
+                callers.remove(features[0], node);
+                return;
+            }
+            requireReport(since, node.name() + " gets " + error, features);
+            platform.cluster.after(RETRY_PAUSE, () -> attempt(node, operation, since, features));
+        });
+    }
 
     /** Takes a sample of a ring's key. */
     void onOwner(boolean hasOwner) {
