@@ -86,12 +86,12 @@ final class GracefulLeave {
                     collections == 1 ? "1 collection" : collections + " collections");
         if (result.isDrained()) return result;
         listeners.publish(result);
-        boolean isLastMember = drain.missing().isEmpty() && !drain.timedOut();
-        LOG.atLevel(isLastMember ? Level.INFO : Level.WARN)
+        boolean isExpected = drain.missing().isEmpty() && (collections > 0 || !drain.timedOut());
+        LOG.atLevel(isExpected ? Level.INFO : Level.WARN)
                 .log(
                         "{} leaves with data that no staying member has confirmed: {}{}",
                         name,
-                        abbreviate(drain.unconfirmed(), "; "),
+                        abbreviate(drain.unconfirmed(), "; ").replaceAll("\\p{Cc}", "?"),
                         drain.missing().isEmpty() ? "" : "; missing: " + abbreviate(drain.missing(), ", "));
         return result;
     }
