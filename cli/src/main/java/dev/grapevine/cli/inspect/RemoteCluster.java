@@ -55,6 +55,11 @@ final class RemoteCluster implements Management {
                 Paging.all(page -> source.ask(new ManagementRequest.Members("", page)), MembersReport::next).stream()
                         .flatMap(page -> page.members().stream())
                         .toList();
+        if (members.stream()
+                .anyMatch(member ->
+                        member.name().equals(health.member()) && member.status().equals("left")))
+            throw ManagementException.refused(
+                    health.member() + " has left the cluster"); // it answers until it is closed
         List<ServicesReport.Instance> instances =
                 Paging.all(page -> source.ask(new ManagementRequest.Services("", page)), ServicesReport::next).stream()
                         .flatMap(page -> page.instances().stream())

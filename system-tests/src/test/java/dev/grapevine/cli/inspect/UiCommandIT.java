@@ -128,7 +128,7 @@ class UiCommandIT {
                 RunningInspector ui = RunningInspector.ui(a.address().toString())) {
             b.services().register(Service.named("web")).join();
             ui.await("/v1/summary", "web");
-            a.kill();
+            a.leave().join();
             ui.await("/v1/state", "\"source\":\"b\"");
             b.kill();
             ui.await("/v1/state", "This is the last known state");
