@@ -111,7 +111,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Failed members in {{ $labels.job }}: {{ $value }}"
+          summary: "A member of {{ $labels.job }} sees {{ $value }} as failed"
           runbook: docs/how-to/monitoring.md#grapevinememberfailed
 
       - alert: GrapevineQuotaNearlyFull

@@ -82,7 +82,7 @@ public final class Meters {
     }
 
     /** Adds a listener. If the node has stopped already, it is told so at once. */
-    public synchronized Subscription listen(Listener listener) {
+    public synchronized Subscription onSample(Listener listener) {
         listeners.add(Objects.requireNonNull(listener, "listener must not be null"));
         if (driver.closed().isDone()) close();
         else if (!watchesDriver) driver.closed().thenRunAsync(this::close, driver.executor()); // it may stop by itself

@@ -163,7 +163,7 @@ class FeatureMetricsTest {
     @GrapevineTest(nodes = 1, seeds = 1)
     void aListenerThatThrowsFailsNoRequest(SimulatedCluster cluster) {
         Grapevine node = cluster.node(0);
-        node.meters().listen(sample -> {
+        node.meters().onSample(sample -> {
             throw new IllegalStateException("on purpose");
         });
         RpcMethod<String, String> echo = node.rpc().method("echo", Codec.STRING, Codec.STRING);

@@ -34,7 +34,7 @@ final class ShopCluster implements AutoCloseable {
                 .compile("Shop")
                 .command("Shop");
         shell("mkdir arbiter pki");
-        ca.create(Instant.now().plus(Duration.ofDays(365)));
+        ca.create(Instant.now().plus(Duration.ofDays(3650)));
         issue("operator", Duration.ofDays(90));
         for (int host : HOSTS) install(host, java);
         shell("for host in shop-?; do $host/start; done");

@@ -54,7 +54,7 @@ final class RegistryBinding implements Meters.Listener {
 
     static RegistryBinding open(Grapevine node, MeterRegistry registry) {
         RegistryBinding binding = new RegistryBinding(node, registry);
-        binding.keep(node.meters().listen(binding));
+        binding.keep(node.meters().onSample(binding));
         binding.keep(node.onMember(change -> binding.countChanges(change.kind(), 1)));
         binding.keep(node.every(UPDATE_INTERVAL, binding::update));
         for (Kind kind : Kind.values()) binding.countChanges(kind, 0);
