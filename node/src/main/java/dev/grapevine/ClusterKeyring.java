@@ -37,6 +37,16 @@ final class ClusterKeyring {
         return peers.askAll(new PeerRequest.OwnKeys(forWrite));
     }
 
+    /** Returns the keys of all live members, also of those that take no writes. */
+    private Answers<MemberKeys> verified() {
+        local.checkEncrypted();
+        Answers<MemberKeys> live = peers.askLive(new PeerRequest.OwnKeys(false));
+        if (!live.errors().isEmpty())
+            throw ManagementException.refused(
+                    live.describeErrors("try again, since this could cut off").getFirst());
+        return live;
+    }
+
     WritePlan planInstall(Key key) {
         Answers<MemberKeys> all = ask(true);
         refuseIfAny(
@@ -52,13 +62,14 @@ final class ClusterKeyring {
     }
 
     WritePlan planUse(String key) {
-        Answers<MemberKeys> all = ask(true);
+        Answers<MemberKeys> all = verified();
         refuseIfAny(all, member -> !member.keys().contains(key), "install the key first: it is missing on ");
-        return plan("encrypt with the key " + key, all, List.of(), audit -> new PeerRequest.UseOwnKey(key, audit));
+        return plan(
+                "encrypt with the key " + key, ask(true), List.of(), audit -> new PeerRequest.UseOwnKey(key, audit));
     }
 
     WritePlan planRemove(String key) {
-        Answers<MemberKeys> all = ask(true);
+        Answers<MemberKeys> all = verified();
         refuseIfAny(
                 all,
                 member -> member.keys().getFirst().equals(key),
@@ -81,7 +92,7 @@ final class ClusterKeyring {
                 ? List.of()
                 : List.of("without a data directory, " + PeerClient.list(lockedOut)
                         + " can rejoin after a restart only if the new key has been put into their configuration");
-        return plan("remove the key " + key, all, risks, audit -> new PeerRequest.RemoveOwnKey(key, audit));
+        return plan("remove the key " + key, ask(true), risks, audit -> new PeerRequest.RemoveOwnKey(key, audit));
     }
 
     private WritePlan plan(

@@ -9,6 +9,7 @@ import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.swim.MemberCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -71,6 +72,7 @@ final class EventRouter implements MachineObserver {
 
     @Override
     public void onOutcome(Command command, Object outcome, long startNanos) {
+        if (command instanceof MemberCommand.Join) health.onJoin();
         FailingOperations watched = operations;
         if (watched != null) watched.onOutcome(command, outcome, startNanos);
     }

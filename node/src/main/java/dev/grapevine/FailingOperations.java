@@ -27,10 +27,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class FailingOperations implements NodeHealth.Check {
     private static final int MAX_STREAKS = 1024;
+    private static final int MEMORY_SECONDS = 600; // for operations that are called rarely
     private static final int MAX_EXCESS = 8; // so many successes end any streak
 
     /** @param peer the receiver of a request, or empty */
-    private record Operation(Kind kind, String name, String peer) {}
+    record Operation(Kind kind, String name, String peer) {
+        static final Operation WRITE = new Operation(Kind.REPLICATION_FAILING, "write", "");
+        static final Operation PUBLISH = new Operation(Kind.TOPIC_STALLED, "publish", "");
+    }
 
     /** @param excess by how many the failures outnumber the successes */
     private record Streak(long firstNanos, long lastNanos, int excess, String error) {
@@ -76,7 +80,14 @@ final class FailingOperations implements NodeHealth.Check {
     }
 
     private void onSuccess(Operation operation) {
-        streaks.computeIfPresent(operation, (same, streak) -> streak.afterSuccess());
+        streaks.computeIfPresent(
+                operation,
+                (same, streak) -> isOlder(streak, HealthMonitor.RECENT_SECONDS) ? null : streak.afterSuccess());
+    }
+
+    /** Notes a rejection by a full queue in front of the machine. */
+    void onOverload(Operation operation, String error) {
+        onFailure(operation, error, machineNanos.getAsLong());
     }
 
     private static Operation routing(String ring) {
@@ -100,7 +111,8 @@ final class FailingOperations implements NodeHealth.Check {
                                 ? "replicatedToAll"
                                 : wait.members() == 0 ? "replicatedToQuorum" : "replicatedTo",
                         "");
-            case StateCommand write -> new Operation(Kind.REPLICATION_FAILING, "writes", "");
+            case StateCommand write -> Operation.WRITE;
+            case TopicCommand.Publish publish -> Operation.PUBLISH;
             case SyncCommand sync -> new Operation(Kind.REPLICATION_FAILING, "initialSync", "");
             case TopicCommand topic -> new Operation(Kind.TOPIC_STALLED, name, "");
             default -> new Operation(Kind.OPERATION_FAILING, name, "");
@@ -134,16 +146,20 @@ final class FailingOperations implements NodeHealth.Check {
 
     @Override
     public void onSecond() {
-        streaks.values()
-                .removeIf(streak -> machineNanos.getAsLong() - streak.lastNanos
-                        >= TimeUnit.SECONDS.toNanos(HealthMonitor.RECENT_SECONDS));
+        int seconds = streaks.size() < MAX_STREAKS ? MEMORY_SECONDS : HealthMonitor.RECENT_SECONDS;
+        streaks.values().removeIf(streak -> isOlder(streak, seconds));
+    }
+
+    private boolean isOlder(Streak streak, int seconds) {
+        return machineNanos.getAsLong() - streak.lastNanos >= TimeUnit.SECONDS.toNanos(seconds);
     }
 
     @Override
     public List<Reason> reasons() {
         List<Reason> reasons = new ArrayList<>();
         streaks.forEach((operation, streak) -> {
-            if (streak.lastNanos - streak.firstNanos >= TimeUnit.SECONDS.toNanos(HealthMonitor.STALL_SECONDS))
+            if (!isOlder(streak, HealthMonitor.RECENT_SECONDS)
+                    && streak.lastNanos - streak.firstNanos >= TimeUnit.SECONDS.toNanos(HealthMonitor.STALL_SECONDS))
                 reasons.add(new Reason(
                         operation.kind,
                         List.of(operation.name),

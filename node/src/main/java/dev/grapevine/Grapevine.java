@@ -135,7 +135,10 @@ public final class Grapevine implements AutoCloseable {
         this.resources = resources;
         this.listeners = listeners;
         this.decodingFailures = new DecodingFailures(name, driver, listeners, this::members);
-        this.replica = new Replica(name, driver, machine.state(), listeners, meters);
+        FailingOperations operations = new FailingOperations(driver::machineNanos);
+        router.reportOutcomesTo(operations);
+        this.replica = new Replica(
+                name, driver, machine.state(), listeners, new WriteBuffer(driver, machine.state(), meters, operations));
         this.state = new ReplicatedState(replica, resources.store(), decodingFailures);
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
         this.rings = new RingRegistry(
@@ -145,10 +148,13 @@ public final class Grapevine implements AutoCloseable {
                 config.arbiter == null
                         ? null
                         : new ArbiterCalls(config.arbiter, config.cluster, driver, discovery.blocking(), meters));
-        FailingOperations operations = new FailingOperations(driver::machineNanos);
-        router.reportOutcomesTo(operations);
+
         RpcDispatcher handlers = new RpcDispatcher(
-                driver, rings, meters, machine.settings().protocols().bufferBytes());
+                driver,
+                rings,
+                meters,
+                operations,
+                machine.settings().protocols().bufferBytes());
         this.topics = new PublishBuffer(
                 name,
                 driver,

@@ -75,7 +75,13 @@ final class HealthMonitor {
     }
 
     private void tick() {
-        checks.forEach(NodeHealth.Check::onSecond);
+        for (NodeHealth.Check check : checks) {
+            try {
+                check.onSecond();
+            } catch (RuntimeException e) {
+                machine.losses.add(thrown(e));
+            }
+        }
         NodeHealth health = health();
         log(health);
         readiness.onSecond(health, driver.executor());
@@ -100,8 +106,12 @@ final class HealthMonitor {
         try {
             return check.reasons();
         } catch (RuntimeException e) {
-            return List.of(new Reason(Kind.OPERATION_FAILING, List.of(), "a health check has thrown " + e));
+            return List.of(thrown(e));
         }
+    }
+
+    private static Reason thrown(RuntimeException e) {
+        return new Reason(Kind.OPERATION_FAILING, List.of(), "a health check has thrown " + e);
     }
 
     private Reason merge(List<Reason> reasons) {

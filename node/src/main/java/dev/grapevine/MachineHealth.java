@@ -95,7 +95,7 @@ final class MachineHealth {
         Reason reason = holder == null ? disconnected(membership) : null;
         long asOfNanos = staleness.currentAsOfNanos();
         if (membership.self() != self) self = membership.self();
-        if (!hasSynced && machine.isReady()) hasSynced = true;
+        if (!hasSynced) hasSynced = machine.isReady();
         updateQuorum(membership);
         if (holder != conflicting) conflicting = holder;
         if (reason != disconnected) disconnected = reason;
@@ -142,6 +142,11 @@ final class MachineHealth {
     /** Returns the same list until a path changes. */
     List<PathStatus> degradedPaths() {
         return degradedPaths;
+    }
+
+    /** Called on the event loop when the node was told to join, which may begin another initial sync. */
+    void onJoin() {
+        hasSynced = machine.isReady();
     }
 
     Address address() {

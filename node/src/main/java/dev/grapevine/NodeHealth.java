@@ -70,13 +70,13 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         DISK_FAILING(Feature.DISK, "df -h DIRECTORY"),
         /** A ring gives this node no keys, because it is starting or has lost its quorum; or requests find no owner. */
         RING_UNAVAILABLE(Feature.RINGS, "grapevine rings --addr ADDRESS"),
-        /** Keys have had no owner for 20 s, because a listener or a request handler of this node has not let go of them. */
+        /** For 20 s a listener of a ring has not returned, or a request handler has held on to a revoked key. */
         HANDOFF_STALLED(Feature.RINGS, "jcmd PID Thread.print"),
         /** A ring has a {@linkplain Ring#configWarning warning}: its members have different options, or keys stay without an owner. */
         RING_DEGRADED(Feature.RINGS, "grapevine rings --addr ADDRESS"),
         /** Calls of the {@link Arbiter} fail, so an exclusive ring stops if a member goes missing. */
         ARBITER_FAILING(Feature.ARBITER, "grapevine rings --addr ADDRESS"),
-        /** The last poll of a {@link SeedProvider} has failed. */
+        /** The last poll of a {@link SeedProvider}, at most 40 s ago, has failed or found nobody. */
         SEEDS_FAILING(Feature.SEEDS, "grapevine members --addr ADDRESS"),
         /** In the last 40 s the node has dropped replicated state that was older than the history of its peers. */
         STATE_SET_ASIDE(Feature.STATE, "grapevine state --addr ADDRESS"),

@@ -161,6 +161,9 @@ final class PublishBuffer {
     }
 
     private CompletableFuture<Topic.Publication> rejectOverload(TopicOutbox topic) {
+        operations.onOverload(
+                FailingOperations.Operation.PUBLISH,
+                "the queue of topic " + topic.id.name() + " is full: publish less, or wait for earlier messages");
         if (driver.nowNanos() >= nextLogNanos) {
             nextLogNanos = driver.nowNanos() + LOG_INTERVAL_NANOS;
             driver.executor() // an appender may block

@@ -42,7 +42,9 @@ final class Readiness {
     void start() {
         isAble.onRequest(request -> {
             NodeHealth health = node.health();
-            request.respond(String.valueOf(health.isReady() && !isDisabled(health)));
+            request.respond(String.valueOf(health.isReady()
+                    && !isDisabled(health)
+                    && request.value().equals(node.services().firstName())));
         });
     }
 
@@ -67,11 +69,23 @@ final class Readiness {
             });
     }
 
+    /** One that is not ready may have deregistered, and still counts. */
     private List<Member> otherReplicas() {
-        return node.services().replicas().stream()
+        return node.members().stream()
                 .filter(member ->
                         member.status() != Status.LEFT && !member.name().equals(node.name()))
+                .filter(member -> hasSameService(member) || hasOnlySimilarName(member))
                 .toList();
+    }
+
+    private boolean hasSameService(Member member) {
+        return node.services().of(member.name()).stream()
+                .anyMatch(service -> service.name().equals(node.services().firstName()));
+    }
+
+    private boolean hasOnlySimilarName(Member member) {
+        return Replacements.firstWord(member.name()).equals(Replacements.firstWord(node.name()))
+                && node.services().of(member.name()).isEmpty();
     }
 
     private void decide(boolean suffice) {
@@ -88,7 +102,7 @@ final class Readiness {
                 .toList();
         CompletableFuture<Integer> able = CompletableFuture.completedFuture(0);
         for (Member member : asked)
-            able = isAble.request(member.name(), "")
+            able = isAble.request(member.name(), node.services().firstName())
                     .handle((response, error) -> error == null && Boolean.parseBoolean(response.value()) ? 1 : 0)
                     .thenCombine(able, Integer::sum);
         able.thenAccept(count -> decide(isHalf(count, asked)));
@@ -99,7 +113,10 @@ final class Readiness {
      * go first, and the earlier ones wait until the listing would show that.
      */
     private void consultListing(List<Member> others) {
-        List<Member> ready = discovery.listedAsReady(others);
+        List<Member> ready = discovery.listedAsReady(
+                node.services().firstName().isEmpty()
+                        ? others
+                        : others.stream().filter(this::hasSameService).toList());
         long earlier = ready.stream()
                 .filter(member -> member.name().compareTo(node.name()) < 0)
                 .count();

@@ -100,7 +100,7 @@ final class Replacements {
     private boolean isSameKind(Member failed, Member other) {
         List<String> services = servicesOf(failed);
         return services.isEmpty()
-                ? firstWord(failed).equals(firstWord(other))
+                ? firstWord(failed.name()).equals(firstWord(other.name()))
                 : servicesOf(other).containsAll(services);
     }
 
@@ -108,8 +108,9 @@ final class Replacements {
         return node.services().of(member.name()).stream().map(Service::name).toList();
     }
 
-    private static String firstWord(Member member) {
-        return member.name().replaceFirst("\\P{L}.*", "");
+    /** Returns what the names of an application's pods have in common. */
+    static String firstWord(String name) {
+        return name.replaceFirst("\\P{L}.*", "");
     }
 
     private List<Member> failed() {

@@ -36,10 +36,6 @@ import org.jspecify.annotations.Nullable;
 record Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, WriteBuffer writes) {
     private static final int WRITES_PER_PART = 1000;
 
-    Replica(String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, Meters meters) {
-        this(owner, driver, machine, listeners, new WriteBuffer(driver, machine, meters));
-    }
-
     /** Returns the store, which may lack accepted writes. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
     StateStore store() {
         beforeRead();

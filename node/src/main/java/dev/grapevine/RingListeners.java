@@ -6,6 +6,7 @@ import dev.grapevine.runtime.Driver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -30,6 +31,7 @@ final class RingListeners {
     private long confirmedRevocation;
     private long lastRevocation;
     private int unconfirmedSeconds;
+    private final AtomicInteger listenerSeconds = new AtomicInteger(-1); // of the one that runs; -1 if none does
 
     RingListeners(String ring, long ringId, Driver driver) {
         this.ring = ring;
@@ -81,10 +83,12 @@ final class RingListeners {
         Predicate<String> keys = key -> slots.contains(Slots.of(key, ringId));
         for (Consumer<? super Predicate<String>> listener : listeners)
             executor.execute(ring, () -> {
+                listenerSeconds.set(0);
                 enter();
                 try {
                     listener.accept(keys);
                 } finally {
+                    listenerSeconds.set(-1);
                     exit();
                 }
             });
@@ -129,11 +133,12 @@ final class RingListeners {
     }
 
     synchronized void onSecond() {
+        listenerSeconds.updateAndGet(seconds -> seconds < 0 ? seconds : seconds + 1);
         unconfirmedSeconds = lastRevocation > confirmedRevocation ? unconfirmedSeconds + 1 : 0;
     }
 
-    /** Returns whether the application has held on to revoked keys for too long. */
+    /** Returns whether the application takes too long to take keys over, or to let go of them. */
     synchronized boolean isStalled() {
-        return unconfirmedSeconds >= HealthMonitor.STALL_SECONDS;
+        return Math.max(unconfirmedSeconds, listenerSeconds.get()) >= HealthMonitor.STALL_SECONDS;
     }
 }

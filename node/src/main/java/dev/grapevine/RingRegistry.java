@@ -171,7 +171,7 @@ final class RingRegistry implements NodeHealth.Check {
                                 Kind.HANDOFF_STALLED,
                                 name,
                                 "keys of ring " + ring.name()
-                                        + " have no owner, because a listener or a request handler on this node does not return: take a thread dump, and restart the process"));
+                                        + " are not served, because a listener or a request handler on this node does not return: take a thread dump, and restart the process"));
         }
         return reasons;
     }

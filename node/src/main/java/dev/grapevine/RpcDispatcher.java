@@ -28,13 +28,15 @@ final class RpcDispatcher {
 
     private final RingRegistry rings;
     private final Meters meters;
+    private final FailingOperations operations;
     private final LongAdder shed = new LongAdder();
     private final Map<String, RpcHandler> handlers = new ConcurrentHashMap<>();
     private final RequestBudget outgoing;
     private final RequestBudget incoming;
 
     /** @param bufferBytes see {@link dev.grapevine.stack.ProtocolSettings#bufferBytes} */
-    RpcDispatcher(Driver driver, RingRegistry rings, Meters meters, long bufferBytes) {
+    RpcDispatcher(Driver driver, RingRegistry rings, Meters meters, FailingOperations operations, long bufferBytes) {
+        this.operations = operations;
         this.outgoing = new RequestBudget(2 * bufferBytes, OUTGOING_OVERHEAD_BYTES);
         this.incoming = new RequestBudget(2 * bufferBytes, INCOMING_OVERHEAD_BYTES);
         this.driver = driver;
@@ -64,9 +66,10 @@ final class RpcDispatcher {
         // A dependent stage would slow down a caller that blocks. Attempts for a key are timed together, by RpcMethod.
         long startNanos = key.isEmpty() ? meters.start() : Meters.NOT_TIMED;
         if (!outgoing.tryAcquire(member, handler, bytes)) {
+            String full = RpcProtocol.queueFull(member, outgoing.heldBy(member, handler));
+            operations.onOverload(new FailingOperations.Operation(NodeHealth.Kind.RPC_FAILING, handler, member), full);
             record(handler, startNanos, Meters.tag(RejectionReason.OVERLOADED));
-            return failed(new RejectedException(
-                    RejectionReason.OVERLOADED, RpcProtocol.queueFull(member, outgoing.heldBy(member, handler))));
+            return failed(new RejectedException(RejectionReason.OVERLOADED, full));
         }
         int depth = RequestDepth.current(); // dependent stages continue the chain
         boolean wasOpen = !driver.closed().isDone();

@@ -61,6 +61,7 @@ final class SeedPoller {
     private boolean hasWarned;
     private volatile @Nullable Listing listing;
     private volatile boolean isCurrent;
+    private volatile long failingUntilNanos;
     private volatile @Nullable String problem = NO_ANSWER;
 
     SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, Meters meters, Logger log) {
@@ -107,10 +108,10 @@ final class SeedPoller {
         return text == null ? null : description + " " + text;
     }
 
-    /** Returns the {@link #problem} if the latest poll has failed, and otherwise null. */
+    /** Returns the {@link #problem} if a recent poll was the latest and has failed, and otherwise null. */
     @Nullable
     String failure() {
-        return isCurrent || NO_ANSWER.equals(problem) ? null : problem();
+        return driver.machineNanos() < failingUntilNanos ? problem() : null;
     }
 
     void poll() {
@@ -190,6 +191,9 @@ final class SeedPoller {
 
     private synchronized void report(@Nullable String text) {
         problem = text;
+        failingUntilNanos = isCurrent && !NO_SEEDS.equals(text)
+                ? 0
+                : driver.machineNanos() + TimeUnit.SECONDS.toNanos(HealthMonitor.RECENT_SECONDS);
         if (text == null) {
             if (hasWarned) log.info("{}: {} works again", nodeName, description);
             hasWarned = false;

@@ -79,7 +79,7 @@ public final class ServiceRegistry {
     private final Map<String, Service> registered =
             new ConcurrentHashMap<>(); // this process's services by id; changed under its lock
     private final Map<String, NodeHealth.Reason> rejections = new ConcurrentSkipListMap<>(); // by id
-    private volatile @Nullable String firstName;
+    private volatile String firstName = "";
     private boolean hasSetNodeChecks; // guarded by registered
     private final ListenerRegistry listeners;
     private final ServiceIndex index = new ServiceIndex(); // without expired services; changed under the lock of this
@@ -156,33 +156,34 @@ public final class ServiceRegistry {
     private CompletableFuture<WriteResult> register(Service service, UnaryOperator<String> finisher) {
         String text = finisher.apply(ServiceCodec.format(service));
         synchronized (registered) {
-            CompletableFuture<WriteResult> write = node.meters()
-                    .time(Metric.SERVICE_REGISTRATIONS, () -> registrations.put(service.id(), text))
-                    .whenComplete((result, error) -> onWritten(service, error));
-            if (firstName == null) firstName = service.name();
+            CompletableFuture<WriteResult> write =
+                    node.meters().time(Metric.SERVICE_REGISTRATIONS, () -> registrations.put(service.id(), text));
+            if (firstName.isEmpty()) firstName = service.name();
             Ref ref = new Ref(service.name(), node.name(), service.id());
             Ref previous = refOf(registered.put(service.id(), service));
-            return thenIndex(thenIndex(write, ref), ref.equals(previous) ? null : previous);
+            return thenIndex(
+                    thenIndex(write.whenComplete((result, error) -> onWritten(service, error)), ref),
+                    ref.equals(previous) ? null : previous);
         }
     }
 
     private void onWritten(Service service, @Nullable Throwable error) {
-        if (error == null) rejections.remove(service.id());
-        else
-            rejections.put(
-                    service.id(),
-                    new NodeHealth.Reason(
-                            NodeHealth.Kind.SERVICE_NOT_REGISTERED,
-                            List.of(service.name()),
-                            "the registration of " + service.id() + " was rejected: " + error.getMessage()));
+        synchronized (registered) {
+            if (!service.equals(registered.get(service.id()))) return;
+            if (error == null) rejections.remove(service.id());
+            else
+                rejections.put(
+                        service.id(),
+                        new NodeHealth.Reason(
+                                NodeHealth.Kind.SERVICE_NOT_REGISTERED,
+                                List.of(service.name()),
+                                "the registration of " + service.id() + " was rejected: " + error.getMessage()));
+        }
     }
 
-    /** Returns the members with the service that this process has registered first; all members if it has none. */
-    List<Member> replicas() {
-        String name = firstName;
-        return name == null
-                ? node.members()
-                : find(name).stream().map(Instance::node).distinct().toList();
+    /** Returns the name of the service that this process has registered first; empty if it has none. */
+    String firstName() {
+        return firstName;
     }
 
     /** Deregisters a service of this node. */

@@ -38,6 +38,7 @@ final class WriteBuffer {
 
     private final Driver driver;
     private final StateReplica machine;
+    private final FailingOperations operations;
     private final Meters meters;
     private final ThreadLocal<Boolean> hasWaitingWrites = ThreadLocal.withInitial(() -> false);
 
@@ -51,7 +52,8 @@ final class WriteBuffer {
     private @Nullable AcceptedWrites accepting;
     private boolean isClosing;
 
-    WriteBuffer(Driver driver, StateReplica machine, Meters meters) {
+    WriteBuffer(Driver driver, StateReplica machine, Meters meters, FailingOperations operations) {
+        this.operations = operations;
         this.driver = driver;
         this.machine = machine;
         this.meters = meters;
@@ -122,6 +124,8 @@ final class WriteBuffer {
     private synchronized CompletableFuture<WriteResult> enqueue(Queue queue, Update update) {
         if (queue.bytes + acceptedBytes >= machine.settings().writeQueueBytes()) {
             rejected++;
+            operations.onOverload(
+                    FailingOperations.Operation.WRITE, machine.settings().writeQueueFullMessage());
             return driver.failed(new RejectedException(
                     RejectionReason.OVERLOADED, machine.settings().writeQueueFullMessage()));
         }

@@ -115,6 +115,8 @@ class KeyRotationIT {
                 .seeds("127.0.0.1:" + a.node().port())
                 .start()) {
             a.node().awaitMembers(2);
+            assertThat(keyring(1, a, "use", newFile, "--force")).contains("it is missing on application");
+            application.keyring().install(NEW.bytes()).join();
             assertThat(keyring(1, a, "use", newFile))
                     .contains("nothing was changed", "writes are off on " + application.name(), "--force");
             keyring(0, a, "use", newFile, "--force");

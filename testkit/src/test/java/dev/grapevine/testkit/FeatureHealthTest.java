@@ -189,4 +189,18 @@ class FeatureHealthTest {
                         Stream.of(Kind.values()).map(kind -> "### " + kind).toList());
         assertThat(Stream.of(Kind.values()).map(Kind::feature)).contains(NodeHealth.Feature.values());
     }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aJobThatHangsAsItStarts(SimulatedCluster cluster) {
+        CompletableFuture<Void> gate = cluster.node(0).newFuture();
+        cluster.node(0).ring("jobs").onAssigned(keys -> gate.join());
+        assertReported(cluster, Kind.HANDOFF_STALLED, () -> gate.complete(null), "jobs");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aRareCallIsReportedFromItsSecondFailure(SimulatedCluster cluster) {
+        cluster.node(0).every(ofSeconds(60), () -> quote(cluster.node(0)).request("node-1", ""));
+        cluster.runFor(ofSeconds(121));
+        assertThat(cluster.node(0).health().has(Kind.RPC_FAILING)).isTrue();
+    }
 }

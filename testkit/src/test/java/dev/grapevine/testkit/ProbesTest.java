@@ -114,4 +114,22 @@ class ProbesTest {
         assertThat(List.of(added.health(), cluster.node(0).health()))
                 .noneMatch(health -> health.isLive() || health.isReady());
     }
+
+    @GrapevineTest(nodes = 6, seeds = 1)
+    void agentsAreNoReplicasOfAnApplicationWithoutAService(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder((i < 2 ? "worker-" : "agent-") + i));
+        cluster.runFor(ofSeconds(10));
+        breakDisk(cluster.node(0));
+        breakDisk(cluster.node(1));
+        assertSettlesAt(cluster, 12, 0, 1, 2, 3, 4, 5);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aReplicaThatHasDeregisteredStillCounts(SimulatedCluster cluster) {
+        for (Grapevine node : cluster.nodes()) node.services().register(Service.named("orders"));
+        breakDisk(cluster.node(0));
+        cluster.node(0).services().deregister("orders");
+        breakDisk(cluster.node(1));
+        assertSettlesAt(cluster, 12, 0, 1, 2);
+    }
 }

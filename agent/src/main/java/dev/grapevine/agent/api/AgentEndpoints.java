@@ -6,6 +6,8 @@ import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.core.Address;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.RingsReport;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.net.InetAddress;
@@ -13,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.LoggerFactory;
 
 /** Consul's {@code /v1/agent} and {@code /v1/status}: this host's services and checks, and membership commands. */
 final class AgentEndpoints {
@@ -48,21 +51,33 @@ final class AgentEndpoints {
     }
 
     Response forceLeave(Request request) {
-        return removeNode(request.pathParam());
+        return removeNode(request.pathParam(), request);
     }
 
     /** Removes a failed member with all its services. Idempotent, since clients call it once per service. */
-    Response removeNode(String name) {
+    Response removeNode(String name, Request request) {
         Member member = Optional.of(name)
                 .filter(Member::isValidName)
                 .flatMap(node::member)
                 .orElseThrow(() -> new HttpException(404, "unknown member '" + name + "'"));
         if (member.isLive())
             throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");
-        if (member.status() != Status.LEFT)
-            node.forceLeave(name)
-                    .orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    .join();
+        if (member.status() == Status.LEFT) return Response.EMPTY;
+        String caller = "the HTTP client " + request.remoteAddress();
+        for (RingsReport.RingInfo ring :
+                node.management(caller).ask(new ManagementRequest.Rings("", "")).rings())
+            if (ring.expected() > 0
+                    && ring.ownedShare() == 0
+                    && ring.members().stream().anyMatch(each -> each.name().equals(name)))
+                throw new HttpException(
+                        409,
+                        "removing " + name + " could give the keys of ring " + ring.name()
+                                + " two owners: use grapevine force-leave");
+        LoggerFactory.getLogger(Grapevine.class)
+                .info("{}: audit: {} ordered: remove {} from the cluster", node.name(), caller, name);
+        node.forceLeave(name)
+                .orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join();
         return Response.EMPTY;
     }
 }

@@ -50,7 +50,7 @@ final class ExternalEndpoints {
         Optional<Member> member = catalog.host(name).map(Host::member);
         if (member.isEmpty()) external.deregister(name, serviceId, checkId);
         else if (serviceId.isEmpty() && checkId.isEmpty())
-            agent.removeNode(member.get().name());
+            agent.removeNode(member.get().name(), request);
         else
             throw new HttpException(
                     400,

@@ -117,7 +117,7 @@ final class CachePeers implements AutoCloseable {
 
     /** Returns whether half of the members with this cache, or more, have failed. Does not block. */
     boolean isCutOff() {
-        int down = failed.size();
+        long down = failed.stream().filter(peers::contains).count();
         return down > 0 && 2 * down >= peers.size();
     }
 
