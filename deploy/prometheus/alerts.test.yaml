@@ -78,7 +78,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: shop}
             exp_annotations:
-              summary: "A member of shop sees 1 as failed"
+              summary: "A member of shop has failed or is cut off"
               runbook: docs/how-to/monitoring.md#grapevinememberfailed
       - eval_time: 5m
         alertname: GrapevineQuotaNearlyFull

@@ -111,7 +111,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A member of {{ $labels.job }} sees {{ $value }} as failed"
+          summary: "A member of {{ $labels.job }} has failed or is cut off"
           runbook: docs/how-to/monitoring.md#grapevinememberfailed
 
       - alert: GrapevineQuotaNearlyFull

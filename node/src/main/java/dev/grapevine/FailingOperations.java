@@ -57,6 +57,8 @@ final class FailingOperations implements NodeHealth.Check {
 
     /** See {@link dev.grapevine.runtime.MachineObserver#onOutcome}. */
     void onOutcome(Command command, Object outcome, long startNanos) {
+        if (outcome instanceof RpcProtocol.Result result && result.status() == RpcStatus.NOT_OWNER)
+            return; // one attempt of several, as in every hand-off
         String error = errorOf(command, outcome);
         if (error != null) onFailure(operationOf(command), error, startNanos);
         else if (!streaks.isEmpty()) {
@@ -65,10 +67,9 @@ final class FailingOperations implements NodeHealth.Check {
         }
     }
 
-    /** Notes that a request could not even be sent, because no member takes part in its ring. */
-    void onNoOwner(String ring) {
-        onFailure(
-                routing(ring), "no live member can own keys: start one that opens the ring", machineNanos.getAsLong());
+    /** Notes that a request has found no owner in all its attempts. */
+    void onNoOwner(String ring, RpcException error, long waitedNanos) {
+        onFailure(routing(ring), String.valueOf(error.getMessage()), machineNanos.getAsLong() - waitedNanos);
     }
 
     /** Notes the end of a wait for a message's delivery, which is a series of commands. */
@@ -134,10 +135,10 @@ final class FailingOperations implements NodeHealth.Check {
 
     private static @Nullable String errorOf(RpcCommand.Request request, RpcStatus status) {
         return switch (status) {
-            case OK, FAILED, MEMBER_GONE, RESTARTED -> null;
+            case OK, FAILED, NOT_OWNER, MEMBER_GONE, RESTARTED -> null;
             case TIMED_OUT -> "it does not respond in time: take a thread dump there, and check the network";
             case BUSY -> "its handler is overloaded or stuck: take a thread dump there, or add replicas";
-            case NOT_OWNER -> "it does not own the key: check the ring";
+
             // Grapevine's own requests also go to members that need not have the handler.
             case NO_HANDLER ->
                 request.handler().startsWith("grapevine/") ? null : "it has no such handler: check its version";

@@ -25,7 +25,7 @@ final class HealthReasons {
             "no seed has responded: check that one is running and reachable, with the same cluster name and key");
     static final Reason ISOLATED = of(
             Kind.ISOLATED,
-            "no other member responds: check the network, or if they are gone for good, remove them with grapevine force-leave");
+            "no other member responds: start them or repair the network, or if they are gone for good, remove them with grapevine force-leave");
 
     static final Reason QUARANTINED = of(
             Kind.ISOLATED,

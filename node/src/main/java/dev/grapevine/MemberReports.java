@@ -92,10 +92,17 @@ final class MemberReports {
     }
 
     HealthReport health(boolean all) {
-        if (!all) return new HealthReport(node.name(), List.of(ownHealth()), Map.of());
+        if (!all) return new HealthReport(node.name(), List.of(ownHealth()), Map.of(), List.of());
         var answers = peers.askAll(new PeerRequest.OwnHealth());
         answers.errors().keySet().removeAll(replacements.successors().keySet());
-        return new HealthReport(node.name(), List.copyOf(answers.values().values()), answers.errors());
+        return new HealthReport(
+                node.name(),
+                List.copyOf(answers.values().values()),
+                answers.errors(),
+                node.members().stream()
+                        .filter(member -> member.status() == Status.LEFT)
+                        .map(Member::name)
+                        .toList());
     }
 
     HealthReport.MemberHealth ownHealth() {

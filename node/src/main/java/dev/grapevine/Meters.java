@@ -98,7 +98,7 @@ public final class Meters {
             try {
                 listener.onSample(sample);
             } catch (RuntimeException e) {
-                if (listeners.remove(listener)) logFailure(e);
+                remove(listener, e);
             }
         }
     }
@@ -153,8 +153,12 @@ public final class Meters {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
+    private void remove(Listener failed, RuntimeException e) {
+        if (listeners.remove(failed)) logFailure(e);
+    }
+
     synchronized void close() {
-        for (Listener listener : listeners) {
+        for (Listener listener : List.copyOf(listeners)) {
             try {
                 if (listeners.remove(listener)) listener.onClosed();
             } catch (RuntimeException e) {

@@ -65,7 +65,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         /** Half of the members or more have failed, so no write reaches a quorum. An isolated node does not add this. */
         QUORUM_LOST(Feature.STATE, "grapevine members --addr ADDRESS"),
         /** Writes, or waits for replication or for the initial sync, have mostly failed for 20 s. */
-        REPLICATION_FAILING(Feature.STATE, "grapevine members --addr ADDRESS"),
+        REPLICATION_FAILING(Feature.STATE, "grapevine health --all --addr ADDRESS"),
         /** Writes to the data directory fail, or one has taken 20 s. */
         DISK_FAILING(Feature.DISK, "df -h DIRECTORY"),
         /** A ring gives this node no keys, because it is starting or has lost its quorum; or requests find no owner. */
@@ -77,7 +77,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         /** Calls of the {@link Arbiter} fail, so an exclusive ring stops if a member goes missing. */
         ARBITER_FAILING(Feature.ARBITER, "grapevine rings --addr ADDRESS"),
         /** The last poll of a {@link SeedProvider}, at most 40 s ago, has failed or found nobody. */
-        SEEDS_FAILING(Feature.SEEDS, "grapevine members --addr ADDRESS"),
+        SEEDS_FAILING(Feature.SEEDS, "grapevine health --all --addr ADDRESS"),
         /** In the last 40 s the node has dropped replicated state that was older than the history of its peers. */
         STATE_SET_ASIDE(Feature.STATE, "grapevine state --addr ADDRESS"),
         /** A collection is at its {@linkplain ReplicatedState#setQuota quota}, and rejects writes that would make it larger. */
@@ -87,7 +87,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         /** In the last 40 s this node has lost messages, or has stopped waiting for a slow member. */
         MESSAGES_LOST(Feature.TOPICS, "grapevine topics --addr ADDRESS"),
         /** For 20 s most of this node's requests to some handler were shed, timed out, or found no handler. */
-        RPC_FAILING(Feature.RPC, "grapevine members --addr ADDRESS"),
+        RPC_FAILING(Feature.RPC, "jcmd PID Thread.print"),
         /** The last registration of a service was rejected, so clients see an earlier one or none. */
         SERVICE_NOT_REGISTERED(Feature.SERVICES, "grapevine services --addr ADDRESS"),
         /** A cluster cache cannot exchange its evictions, so it may serve stale values. */

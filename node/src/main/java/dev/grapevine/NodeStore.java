@@ -61,7 +61,7 @@ final class NodeStore implements AutoCloseable, NodeHealth.Check {
      * @throws UncheckedIOException if it is unusable or locked by another node
      */
     NodeStore(Path directory, Duration fsyncInterval) {
-        this.directory = directory;
+        this.directory = directory.toAbsolutePath();
         log = WriteAheadLog.open(directory, fsyncInterval, recovered);
         for (Key key : List.of(GENERATION, ADDRESSES, FENCING_TOKEN)) {
             byte[] value = recovered.remove(key);

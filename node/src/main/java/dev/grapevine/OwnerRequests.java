@@ -69,6 +69,7 @@ final class OwnerRequests {
         private final byte[] payload;
         private final long deadlineNanos;
         private final int depth = RequestDepth.current(); // retries run on other threads
+        private final long startNanos = driver.nowNanos();
         private int rejections;
         private @Nullable RpcException uncertain; // the last error after which the request may have been handled
 
@@ -94,10 +95,7 @@ final class OwnerRequests {
             String owner = (open == null ? Optional.<String>empty() : open.owner(key))
                     .or(this::listedCandidate)
                     .orElse(null);
-            if (owner == null) {
-                if (open == null) operations.onNoOwner(ring);
-                return retryOrFail(noOwner(), true);
-            }
+            if (owner == null) return retryOrFail(noOwner(), true);
             Duration remaining = Duration.ofNanos(Math.max(1, deadlineNanos - driver.nowNanos()));
             return rpc.request(owner, ring, key, payload, remaining, bytes -> bytes)
                     .exceptionallyCompose(error -> onError(owner, error));
@@ -154,6 +152,8 @@ final class OwnerRequests {
                         .thenComposeAsync(
                                 ignored -> next(),
                                 task -> driver.executor().execute(() -> RequestDepth.run(depth, task)));
+            if (error instanceof RpcException last && last.reason() == RpcException.Reason.NOT_OWNER)
+                operations.onNoOwner(ring, last, driver.nowNanos() - startNanos);
             // The last error alone would claim that the request was not handled.
             RpcException earlier = uncertain;
             if (earlier != null && !earlier.equals(error)) earlier.addSuppressed(error);

@@ -43,7 +43,11 @@ public final class DoctorCommand implements Callable<Integer> {
     @Parameters(paramLabel = "HOST[:PORT]", description = "The member's gossip address (default port: 7946).")
     private String target = "";
 
-    @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--cluster",
+            paramLabel = "NAME",
+            defaultValue = "${env:GRAPEVINE_CLUSTER:-default}",
+            description = "The cluster's name (default: the variable GRAPEVINE_CLUSTER, or default).")
     private String cluster = "default";
 
     @Option(

@@ -41,6 +41,7 @@ public final class HealthCommand extends ManagementCommand {
                 if (!reason.command().isEmpty()) page.text("    Try: " + reason.command());
             }
         }
+        if (!report.left().isEmpty()) page.text("Left in the last ten minutes: " + String.join(", ", report.left()));
         return output.show(report, addUnreachable(page, report.unreachable()), healthy == asked);
     }
 }

@@ -31,6 +31,9 @@ public final class ServicesCommand extends ManagementCommand {
                 ServicesReport::next,
                 output);
         ServicesReport last = all.last();
+        if (!service.isEmpty() && last.total() == 0 && last.current())
+            throw output.usageError(
+                    last.node() + " knows no service '" + service + "': 'grapevine services' lists them");
         Page page = new Page(last.node() + " knows " + Numbers.count(last.total(), "service instance"))
                 .table(
                         "Instances",

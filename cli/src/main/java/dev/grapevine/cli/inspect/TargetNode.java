@@ -42,7 +42,11 @@ final class TargetNode {
             description = "Any node of the cluster (default: ${DEFAULT-VALUE}).")
     private String hostAndPort = "127.0.0.1:" + DEFAULT_PORT;
 
-    @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--cluster",
+            paramLabel = "NAME",
+            defaultValue = "${env:GRAPEVINE_CLUSTER:-default}",
+            description = "The cluster's name (default: the variable GRAPEVINE_CLUSTER, or default).")
     private String cluster = "default";
 
     @Mixin

@@ -36,6 +36,8 @@ public final class TopicsCommand extends ManagementCommand {
                 TopicsReport::topics,
                 TopicsReport::next,
                 output);
+        if (!topic.isEmpty() && all.rows().isEmpty() && unreachable.isEmpty())
+            throw output.usageError("no member uses a topic '" + topic + "': 'grapevine topics' lists them");
         TopicsReport report =
                 new TopicsReport(all.last().node(), all.rows(), all.last().next(), unreachable);
         Page page = new Page(
