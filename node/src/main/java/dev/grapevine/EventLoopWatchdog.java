@@ -29,7 +29,15 @@ final class EventLoopWatchdog implements NodeHealth.Check {
         inputs = driver.count(Counter.INPUTS);
         if (inputs != before) idleSeconds.set(0);
         else if (idleSeconds.incrementAndGet() == PING_AFTER_SECONDS) // it may just have nothing to do
-        driver.executor().execute(() -> driver.read(() -> idleSeconds.getAndSet(0)));
+        driver.executor().execute(this::ping);
+    }
+
+    private void ping() {
+        try {
+            driver.read(() -> idleSeconds.getAndSet(0));
+        } catch (RejectedException queueIsFull) {
+            // Then the loop has work, and the next input will show that it runs.
+        }
     }
 
     @Override

@@ -91,7 +91,7 @@ class AcceptedWritesIT {
         Grapevine a = start(Grapevine.builder("a"));
         whileLoopIsBlocked(a, () -> {
                     assertThat(map(a).put("k", "first")).isDone();
-                    assertThat(map(a).put("k", "x".repeat(3 << 20))).isNotDone();
+                    assertThat(map(a).put("k", "x".repeat(4 << 20))).isNotDone();
                     return map(a).put("k", "last");
                 })
                 .join();

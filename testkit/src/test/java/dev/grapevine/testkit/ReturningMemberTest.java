@@ -16,7 +16,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,6 +36,8 @@ class ReturningMemberTest {
     private int starts;
 
     /** Nodes 0 and 1 get a new name and no data with each start. The others have volumes. */
+    private final Set<Grapevine> reported = new HashSet<>();
+
     @BeforeEach
     void start() {
         cluster.settings(i -> (i < 2
@@ -48,6 +53,7 @@ class ReturningMemberTest {
         map(0).put("mallory", "token");
         map(1).put("kept", "replicated");
         cluster.runFor(ofSeconds(2));
+        watchHealth();
     }
 
     @AfterEach
@@ -83,8 +89,18 @@ class ReturningMemberTest {
         return admins(node).contains("mallory") || map(node).get("mallory").isPresent();
     }
 
+    /** The report lasts only 40 s, so it is sampled. */
+    private void watchHealth() {
+        cluster.up().stream().filter(ReturningMemberTest::reportsSetAside).forEach(reported::add);
+        cluster.after(Duration.ofSeconds(20), this::watchHealth);
+    }
+
+    private static boolean reportsSetAside(Grapevine node) {
+        return node.health().has(NodeHealth.Kind.STATE_SET_ASIDE);
+    }
+
     private boolean hasSetAside(int node) {
-        return cluster.node(node).health().has(NodeHealth.Kind.STATE_SET_ASIDE);
+        return reported.contains(cluster.node(node)) || reportsSetAside(cluster.node(node));
     }
 
     private void assertAllHave(int witness, String... keys) {
