@@ -105,7 +105,7 @@ final class NodeLauncher {
                     + " needs one, or allowPlaintext to run unencrypted");
         }
         if (config.keys == null && tls == null && config.transport.encryption() != EncryptionMode.REQUIRE)
-            throw new IllegalArgumentException("encryptionKey is not set: encryptionMode needs one");
+            throw new IllegalArgumentException("encryptionMode needs an encryptionKey, which is not set");
         MembershipSettings membership = MembershipSettings.of(config.profile);
         if (config.probeInterval != null) membership = membership.probeInterval(config.probeInterval);
         if (config.suspicionTimeout != null) membership = membership.suspicionTimeout(config.suspicionTimeout);

@@ -74,7 +74,7 @@ class TransportSettingsIT {
         assertThatThrownBy(() -> Grapevine.builder("a")
                         .encryptionMode(EncryptionMode.PREFER)
                         .start())
-                .hasMessage("encryptionKey is not set: encryptionMode needs one");
+                .hasMessage("encryptionMode needs an encryptionKey, which is not set");
     }
 
     @Test

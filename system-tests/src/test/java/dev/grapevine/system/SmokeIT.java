@@ -72,7 +72,7 @@ class SmokeIT {
     @Test
     void anAgentLogsThatItCannotJoin() throws Exception {
         try (AgentProcess agent = new AgentProcess("a", "127.0.0.1:9")) {
-            agent.process.awaitOutput("^\\S+Z WARN dev.grapevine.Grapevine .*seeds");
+            agent.process.awaitOutput("^\\S+Z INFO dev.grapevine.Grapevine .*alone.*no seed has responded");
         }
     }
 

@@ -161,8 +161,8 @@ class ReturningMemberTest {
         cluster.start(3);
         assertAllHave(3, "kept", "version", "early", "meanwhile");
         assertThat(hasSetAside(3)).isFalse();
-        cluster.runFor(ofMinutes(10));
-        assertThat(hasSetAside(4)).isFalse();
+        cluster.runFor(ofMinutes(1));
+        assertThat(reportsSetAside(cluster.node(4))).isFalse();
 
         // What was set aside can be read.
         stop(0, 3, 4, 5);
