@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * event loop. Staleness is computed from the reader's clock, so it grows while the loop is stuck too.
  */
 final class MachineHealth {
+    /** What expires this early was published before the node started. A gap in that replay is no fault. */
+    private static final long REPLAY_NANOS =
+            TopicOptions.DEFAULT.retention().plusSeconds(5).toNanos();
+
     final RecentFaults losses = new RecentFaults();
 
     private final NodeMachine machine;
@@ -72,11 +76,13 @@ final class MachineHealth {
             case PeerRefused refused when refused.isDialed() -> refusal = refused.message();
             case RuntimeEvent.TlsFailed failed when failed.isDialed() -> refusal = failed.message();
             case StateEvent.SetAside dropped -> losses.add(HealthReasons.setAside(dropped));
-            case TopicEvent.Lost lost ->
+            case TopicEvent.Lost lost
+            when machine.nowNanos() > REPLAY_NANOS ->
                 losses.add(HealthReasons.lost(
                         List.of(lost.topic()),
                         "messages from " + lost.publisher().origin() + " on topic " + lost.topic()));
-            case TopicEvent.LostOnUnknownTopics lost ->
+            case TopicEvent.LostOnUnknownTopics lost
+            when machine.nowNanos() > REPLAY_NANOS ->
                 losses.add(HealthReasons.lost(
                         List.of(), "messages from " + lost.publisher().origin()));
             case TopicEvent.Missed missed -> losses.add(HealthReasons.lost(List.of(), "any messages of its outage"));

@@ -685,6 +685,11 @@ public final class NodeMachine implements Machine {
         return isInSync() || context.isColdStart();
     }
 
+    /** Returns the time of the latest input. */
+    public long nowNanos() {
+        return context.nowNanos();
+    }
+
     /** Returns the topic protocol. */
     public TopicProtocol topics() {
         return protocols.get(TopicProtocol.class);
