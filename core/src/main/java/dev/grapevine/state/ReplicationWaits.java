@@ -36,6 +36,7 @@ final class ReplicationWaits {
     private static final class WaitQueue {
         final TreeSet<Wait> waits = new TreeSet<>();
         final TreeMap<Long, Watches.Watch> watches = new TreeMap<>(); // by version
+        List<String> members = List.of(); // the live ones when the latest wait began
         long progressNanos;
 
         WaitQueue(long nowNanos) {
@@ -90,9 +91,9 @@ final class ReplicationWaits {
     }
 
     private void add(Wait wait, long deadlineNanos) {
-        queues.computeIfAbsent(wait.goal, goal -> new WaitQueue(context.nowNanos))
-                .waits
-                .add(wait);
+        WaitQueue queue = queues.computeIfAbsent(wait.goal, goal -> new WaitQueue(context.nowNanos));
+        queue.waits.add(wait);
+        queue.members = context.view.names();
         timeouts.set(wait, deadlineNanos);
     }
 
@@ -219,6 +220,9 @@ final class ReplicationWaits {
         String reason = acks.cardinality() + " of the " + required + " required members have the write";
         if (required <= names.size()) return new TimedOut(reason, missing);
         missing.addAll(context.members.unreachable());
+        if (missing.isEmpty()) // those that it counted on are gone
+        for (String name : Objects.requireNonNull(queues.get(wait.goal)).members)
+                if (context.members.get(name) == null) missing.add(name);
         return new TimedOut(
                 reason + ", and only " + names.size() + " are live; failed members may be in another partition, and"
                         + " count until the seed provider drops them, or they are reaped or removed with grapevine force-leave",

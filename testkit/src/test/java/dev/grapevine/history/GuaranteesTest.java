@@ -134,4 +134,10 @@ class GuaranteesTest {
     void aMemberDoesNotReplaceItself() {
         assertThat(Outcome.of(155_842_894_990L, false).violations()).isEmpty();
     }
+
+    /** In this seed the only other replica was gone by the end of a wait, whose timeout then named nobody. */
+    @Test
+    void aTimeoutNamesAMemberThatIsGone() {
+        assertThat(Outcome.of(493_129_058_248L, false).violations()).isEmpty();
+    }
 }
