@@ -26,9 +26,12 @@ import org.jspecify.annotations.Nullable;
  * event loop. Staleness is computed from the reader's clock, so it grows while the loop is stuck too.
  */
 final class MachineHealth {
-    /** What expires this early was published before the node started. A gap in that replay is no fault. */
+    /**
+     * A loss that is reported this early is a gap in the replay from before the node's start, and no fault: the retention,
+     * 5 s for the join and the sweep, and the 10 s for which the node tries to learn a gap's topic.
+     */
     private static final long REPLAY_NANOS =
-            TopicOptions.DEFAULT.retention().plusSeconds(5).toNanos();
+            TopicOptions.DEFAULT.retention().plusSeconds(5 + 10).toNanos();
 
     final RecentFaults losses = new RecentFaults();
 
