@@ -32,7 +32,6 @@ final class SeedPoller {
         void onAnswer();
     }
 
-    private static final String NO_ANSWER = "has not answered yet";
     private static final String NO_SEEDS = "lists no seeds";
     private static final long TIMEOUT_SECONDS = 10;
     private static final long FIRST_PAUSE_NANOS = 500_000_000;
@@ -62,7 +61,7 @@ final class SeedPoller {
     private volatile @Nullable Listing listing;
     private volatile boolean isCurrent;
     private volatile long failingUntilNanos;
-    private volatile @Nullable String problem = NO_ANSWER;
+    private volatile @Nullable String problem = "has not answered yet";
 
     SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, Meters meters, Logger log) {
         this.provider = provider;
