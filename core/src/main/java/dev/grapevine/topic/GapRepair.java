@@ -73,7 +73,7 @@ final class GapRepair {
             new LinkedHashMap<>(); // the last catch-up request per publisher
     private final LinkedHashMap<Long, Transit> transits = new LinkedHashMap<>(); // by publisher
     private long lastCompareNanos = Long.MIN_VALUE / 2;
-    private int backoffShift; // consecutive comparisons that found nothing
+    private int emptyComparisons; // consecutive ones that found nothing
     private long progressWhenCompared = -1;
     private long digestNanos = Long.MIN_VALUE / 2; // when the digest was last computed
     long digestUntilNanos = Long.MAX_VALUE; // when the digest may change without any input
@@ -363,7 +363,7 @@ final class GapRepair {
 
     /** Ends the backoff of comparisons: what the other side of a partition has published may expire soon. */
     void onMemberReturned() {
-        backoffShift = 0;
+        emptyComparisons = 0;
     }
 
     /** Starts a comparison with {@code peer}. */
@@ -371,9 +371,11 @@ final class GapRepair {
         // Back off while comparisons find nothing: differences caused by eviction cannot be repaired.
         long progress = context.progress;
         boolean progressed = progress != progressWhenCompared || outages.outageEndNanos >= lastCompareNanos;
-        if (progressed) backoffShift = 0;
-        if (context.nowNanos - lastCompareNanos < context.settings.settleNanos() << backoffShift) return;
-        if (!progressed) backoffShift = Math.min(backoffShift + 1, 6);
+        if (progressed) emptyComparisons = 0;
+        // Not while news may be spreading by pull: that takes O(log N) rounds, which a backoff would stretch to O(N).
+        int retries = emptyComparisons - (int) (2 * Math.log(context.liveMembers) + 4);
+        if (context.nowNanos - lastCompareNanos < context.settings.settleNanos() << Math.clamp(retries, 0, 6)) return;
+        if (!progressed) emptyComparisons++;
         progressWhenCompared = progress;
         lastCompareNanos = context.nowNanos;
         int count = 1;
@@ -536,7 +538,7 @@ final class GapRepair {
                 lossReports.put(key, new LossReport(log.contiguousUpTo(), last, report.reporters()));
                 if (expired) requestOne(log, from, last.number()); // triggers the next response
                 else if (isFirstReport) askOthers(log, from);
-                backoffShift = 0; // so that anti-entropy soon finds another reporter
+                emptyComparisons = 0; // so that anti-entropy soon finds another reporter
                 if (lossReports.size() > MAX_MISSING) lossReports.pollFirstEntry();
                 return;
             }

@@ -746,4 +746,14 @@ class TopicProtocolTest {
         assertThat(tick(start + 9_000 * MS))
                 .noneMatch(effect -> effect.toString().contains("Want"));
     }
+
+    /** Pull gossip among four members takes up to 2 ln 4 + 4 rounds, in which most peers have no news either. */
+    @Test
+    void comparisonsBackOffOnlyAfterNewsWouldHaveSpread() {
+        List<Integer> seconds = new ArrayList<>();
+        for (int second = 1; second <= 30; second++)
+            if (!handle(new Input.DigestMismatch<>(B), second * 1_000 * MS).isEmpty()) seconds.add(second);
+
+        assertThat(seconds).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 10, 14, 21);
+    }
 }
