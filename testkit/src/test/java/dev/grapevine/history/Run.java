@@ -14,6 +14,7 @@ final class Run {
     static final double RECOVERY = 600;
 
     static final double QUIET = 35;
+    private static final double LOSS_ALARM = 40; // NodeHealth.Kind.MESSAGES_LOST
 
     private static final double CALL_INTERVAL = 0.2;
 
@@ -55,6 +56,7 @@ final class Run {
         if (rings != null && cluster.isCalm()) rings.restartIfStopped();
         if (state != null) state.lastWrites();
         cluster.sleep(QUIET);
+        awaitEndOfLossAlarm();
         for (Instance survivor : cluster.active()) {
             cluster.workloads().forEach(workload -> workload.finish(survivor));
             cluster.history.add(
@@ -65,6 +67,16 @@ final class Run {
                                     .filter(member -> member.status() == Status.FAILED)
                                     .count()));
         }
+    }
+
+    /** A message that died with its publisher is given up late, since a member that has it may return. */
+    private void awaitEndOfLossAlarm() {
+        double end = cluster.history.events(TopicWorkload.Lost.class).stream()
+                .filter(loss -> !loss.fact().topic().equals(TopicWorkload.BRIEF))
+                .mapToDouble(loss -> loss.at() + LOSS_ALARM + HealthInvariants.SAMPLE_INTERVAL)
+                .max()
+                .orElse(0);
+        if (end > cluster.history.now()) cluster.sleep(end - cluster.history.now());
     }
 
     /** Waits for the faults to end and the member lists to agree. The workloads rest meanwhile, to save time. */
