@@ -47,7 +47,7 @@ class BitcoinInspectorIT {
             InspectionSnapshot quiet = inspector.snapshot();
             assertThat(quiet.members()).singleElement().satisfies(item -> {
                 assertThat(item.status()).isEqualTo("alive");
-                assertThat(item.tags()).containsEntry("agent", "/Grapevine:0.1.0/");
+                assertThat(item.tags()).containsEntry("agent", "/Grapevine:0.2.0/");
             });
             assertThat(quiet.events()).isEmpty();
             assertThat(quiet.health().describe("Bitcoin"))
