@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.SeedProvider.Context;
 import dev.grapevine.SeedProvider.Listing;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.runtime.Driver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -222,7 +223,7 @@ final class SeedPoller {
 
     private synchronized long nextPauseNanos() {
         long nanos = isPollDue ? intervalNanos / SMALL_CLUSTER : intervalNanos;
-        if (host.liveMembers() <= 1) nanos = Math.min(nanos, FIRST_PAUSE_NANOS << Math.min(polls++ / 2, 20));
+        if (host.liveMembers() <= 1) nanos = Backoff.delay(FIRST_PAUSE_NANOS, polls++ / 2, nanos);
         // Jitter spreads the polls of nodes that start together. It comes from the name, so that simulations repeat.
         return nanos - nanos / 1024 * (nodeName.hashCode() * 0x9E3779B9 >>> 24);
     }

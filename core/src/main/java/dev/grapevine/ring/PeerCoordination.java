@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.membership.Member;
 import dev.grapevine.ring.Handoff.Progress;
 import dev.grapevine.ring.OwnerTable.Participant;
@@ -42,7 +43,8 @@ final class PeerCoordination implements Coordination {
 
     private static final long RETRY_NANOS = 200 * MS;
     private static final long RETRY_NANOS_PER_MEMBER = 2 * MS; // announcements take longer to reach a large ring
-    private static final int MAX_BACKOFF = 8;
+    private static final int MAX_RETRY_INTERVALS = 8;
+    private static final int CLAIMS_BEFORE_WARNING = 4;
     private static final long ACQUIRE_INTERVAL_NANOS = 50 * MS; // batches the grants of a large ring
 
     /** A grant from this process of a member. */
@@ -67,7 +69,7 @@ final class PeerCoordination implements Coordination {
     private long settledNanos;
     private long claimSentNanos;
     private List<String> awaited = List.of(); // as of then
-    private int backoff; // multiplies the retry interval; 0 before the first attempt
+    private int claimsSent;
     private boolean needsUpdate;
     private long acquireNanos = Long.MAX_VALUE;
     private long refreshNanos;
@@ -106,7 +108,7 @@ final class PeerCoordination implements Coordination {
         long now = context.nowNanos();
         if (current != members) {
             if (current.hash() != members.hash() || current.expected() != members.expected()) needsUpdate = true;
-            if (needsUpdate) backoff = Math.min(backoff, 1);
+            if (needsUpdate) claimsSent = Math.min(claimsSent, 1);
             members = current;
             table = members.owners(table);
             untried.addAll(claims.keySet());
@@ -161,7 +163,7 @@ final class PeerCoordination implements Coordination {
         isEstablished = false;
         grants.clear();
         claimId = context.random().nextLong();
-        backoff = 0;
+        claimsSent = 0;
         firstClaimNanos = 0;
         settledNanos = context.nowNanos() + SETTLE_NANOS;
         acquireNanos = settledNanos;
@@ -238,14 +240,17 @@ final class PeerCoordination implements Coordination {
 
     private long nextClaimNanos() {
         if (isEstablished || weight == ABSENT || !unavailableReason.isEmpty()) return Long.MAX_VALUE;
-        long retryNanos = backoff * (RETRY_NANOS + members.live().size() * RETRY_NANOS_PER_MEMBER);
+        long intervalNanos = RETRY_NANOS + members.live().size() * RETRY_NANOS_PER_MEMBER;
+        long retryNanos = claimsSent == 0
+                ? 0
+                : Backoff.delay(intervalNanos, claimsSent - 1L, MAX_RETRY_INTERVALS * intervalNanos);
         return Math.max(firstClaimNanos, claimSentNanos + retryNanos);
     }
 
     private void sendClaims(RingContext context) {
         claimSentNanos = context.nowNanos();
         if (!isAnnounced(context)) return;
-        backoff = Math.clamp(2L * backoff, 1, MAX_BACKOFF);
+        claimsSent++;
         Claim claim = new Claim(context.selfName(), context.node().self().incarnation(), claimId, members.hash());
         awaited = members.live().stream()
                 .filter(peer -> !hasGranted(peer, context))
@@ -257,7 +262,7 @@ final class PeerCoordination implements Coordination {
     @Override
     public long nextDeadlineNanos() {
         // The first attempt follows this node's announcement rather than a timer.
-        return Math.min(Math.min(refreshNanos, acquireNanos), backoff == 0 ? Long.MAX_VALUE : nextClaimNanos());
+        return Math.min(Math.min(refreshNanos, acquireNanos), claimsSent == 0 ? Long.MAX_VALUE : nextClaimNanos());
     }
 
     @Override
@@ -292,7 +297,7 @@ final class PeerCoordination implements Coordination {
 
     @Override
     public String warning() {
-        return backoff < MAX_BACKOFF || isEstablished || awaited.isEmpty()
+        return claimsSent < CLAIMS_BEFORE_WARNING || isEstablished || awaited.isEmpty()
                 ? ""
                 : "has keys without an owner until these members release them to this node: "
                         + RingMembers.list(awaited);

@@ -2,6 +2,7 @@ package dev.grapevine.rpc;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.internal.DeadlineHeap.Alarm;
 import dev.grapevine.protocol.Protocol.Effect;
@@ -105,7 +106,7 @@ final class RpcChannel {
     private long countedSequence; // the rate of frames is measured from this one and this time
     private long countedNanos;
     private long ackDueNanos = Long.MAX_VALUE; // deadline of the delayed ack, unless a frame piggybacks it first
-    private long backoffNanos;
+    private long failures; // since the last ack
     private long backoffUntilNanos;
 
     RpcChannel(
@@ -161,7 +162,8 @@ final class RpcChannel {
             isReliable = now < fallbackUntilNanos;
 
         } else if (!isReliable && now - unacked.element().sentNanos >= ACK_TIMEOUT_NANOS) {
-            fallbackNanos = Math.clamp(2 * fallbackNanos, MIN_FALLBACK_NANOS, MAX_FALLBACK_NANOS);
+            fallbackNanos =
+                    fallbackNanos == 0 ? MIN_FALLBACK_NANOS : Backoff.delay(fallbackNanos, 1, MAX_FALLBACK_NANOS);
             fallbackUntilNanos = now + fallbackNanos;
             retransmitReliably();
         }
@@ -236,7 +238,7 @@ final class RpcChannel {
     void onSendFailed(boolean retry, long nowNanos) {
         if (!isReliable || unsent.isEmpty() && unacked.isEmpty()) return;
         retransmitReliably();
-        backoffNanos = Math.clamp(2 * backoffNanos, MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
+        long backoffNanos = Backoff.delay(MIN_BACKOFF_NANOS, failures++, MAX_BACKOFF_NANOS);
         backoffUntilNanos = retry ? nowNanos + backoffNanos : Long.MAX_VALUE;
     }
 
@@ -261,7 +263,7 @@ final class RpcChannel {
 
     /** Handles a cumulative ack. */
     void onAck(long sequence) {
-        backoffNanos = 0;
+        failures = 0;
         if (!isReliable && !unacked.isEmpty() && unacked.element().sequence <= sequence) fallbackNanos = 0;
         while (!unacked.isEmpty() && unacked.element().sequence <= sequence) releasePayload(unacked.remove());
     }

@@ -3,6 +3,7 @@ package dev.grapevine.rumor;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -48,7 +49,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private static final int OVERHEAD_BYTES = 250; // estimated memory per rumor besides its payload
     private static final int MAX_SOURCES = 100_000;
     private static final long MAX_ROUND_BYTES = 4 << 20;
-    private static final int MAX_BACKOFF_SHIFT = 6; // comparisons that find nothing back off to 64 intervals
+    private static final int MAX_BACKOFF_INTERVALS = 64; // between comparisons that find nothing
 
     /** Cumulative counts: payloads received, and how many of them were new. */
     public record Metrics(long payloads, long deliveries) {}
@@ -101,7 +102,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private long budgetBytes;
     private long lastCompareNanos = Long.MIN_VALUE / 2;
     private long deliveriesWhenCompared = -1;
-    private int backoffShift;
+    private int emptyComparisons;
     private long suspendedMillis;
     private long pauseMillis; // how long messages handled before resumeUntilNanos may have been queued
     private long resumeUntilNanos;
@@ -533,11 +534,14 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     /** Runs a full comparison with a peer whose digest differs, backing off while that finds nothing. */
     private void compare(Address peer) {
         boolean foundNothing = deliveries == deliveriesWhenCompared;
-        long waitNanos = settings.intervalNanos() << (foundNothing ? backoffShift : 0);
+        long waitNanos = Backoff.delay(
+                settings.intervalNanos(),
+                foundNothing ? emptyComparisons : 0,
+                MAX_BACKOFF_INTERVALS * settings.intervalNanos());
         // While a rumor spreads, digests differ for that reason alone.
         if (isSpreading()) waitNanos = Math.max(waitNanos, hotNanos());
         if (nowNanos - lastCompareNanos < waitNanos) return;
-        backoffShift = foundNothing ? Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT) : 0;
+        emptyComparisons = foundNothing ? emptyComparisons + 1 : 0;
         deliveriesWhenCompared = deliveries;
         lastCompareNanos = nowNanos;
         exchange(List.of(peer), recentRanges(Long.MAX_VALUE), true);

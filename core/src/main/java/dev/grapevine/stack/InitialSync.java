@@ -2,6 +2,7 @@ package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -42,11 +43,11 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private static final int REQUIRED_RESPONSES = 3;
     private static final int MAX_ALL_TO_ALL = 16; // up to this size every member may ask every other
     private static final int MAX_OUTSTANDING = 64; // requests of a node that asks all, or the responses would swamp it
-    private static final int MAX_BACKOFF_SHIFT = 3;
     private static final int MAX_WAITS = 1_000;
     private static final long NO_COMMAND = -1;
     private static final long CHECK_INTERVAL_NANOS = 20_000_000;
     private static final long POLL_INTERVAL_NANOS = 1_000_000_000;
+    private static final long MAX_POLL_INTERVAL_NANOS = 8 * POLL_INTERVAL_NANOS;
 
     /** A member's response; {@code missing} holds the ranges still to receive. */
     private record Target(boolean isInSync, boolean knowsInSyncMember, List<ProtocolRange> missing) {}
@@ -288,7 +289,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     /** Backs off with jitter while nobody responds and no caller waits, because overload looks like silence too. */
     private long pollIntervalNanos(ProtocolContext context) {
         if (silentPolls < 2 || isAwaited()) return POLL_INTERVAL_NANOS;
-        long nanos = POLL_INTERVAL_NANOS << Math.min(silentPolls - 1, MAX_BACKOFF_SHIFT);
+        long nanos = Backoff.delay(POLL_INTERVAL_NANOS, silentPolls - 1L, MAX_POLL_INTERVAL_NANOS);
         return nanos - Math.floorMod(MemberHashes.hash(context.self().name()), nanos / 2);
     }
 

@@ -11,6 +11,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.OpenRing;
@@ -209,7 +210,7 @@ public final class NodeMachine implements Machine {
             else if (!settings.knownPeers().isEmpty())
                 toMembership(new Membership.Input.KnownPeers(settings.knownPeers()));
             knownPeersDueNanos = context.nowNanos + knownPeersIntervalNanos;
-            knownPeersIntervalNanos = Math.min(2 * knownPeersIntervalNanos, MAX_KNOWN_PEERS_INTERVAL_NANOS);
+            knownPeersIntervalNanos = Backoff.delay(knownPeersIntervalNanos, 1, MAX_KNOWN_PEERS_INTERVAL_NANOS);
         }
         if (context.nowNanos >= joinDueNanos) completeJoins();
         toMembership(new Membership.Input.Tick());

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Offer;
@@ -24,7 +25,7 @@ final class DeltaPuller {
     private static final int MAX_ORIGINS = 4096; // per source
     private static final int TIMEOUT_INTERVALS = 5;
     private static final int KEEPALIVE_INTERVALS = 3; // before the writer takes this node for silent
-    private static final int MAX_BACKOFF_SHIFT = 2;
+    private static final int MAX_TIMEOUT_INTERVALS = 4 * TIMEOUT_INTERVALS;
 
     /** A peer that this node pulls from. Exactly one pull is outstanding. */
     private final class Source {
@@ -55,7 +56,7 @@ final class DeltaPuller {
     private final Map<Long, Wanted> pulled = new HashMap<>(); // the origins of all sources; never iterated
     private final Timers<Address> timeouts = new Timers<>();
     private int lastPullId;
-    private int backoffShift;
+    private int missedReplies; // since the last reply
 
     DeltaPuller(
             ReplicaContext context,
@@ -156,7 +157,8 @@ final class DeltaPuller {
     }
 
     private void restartTimeout(Source source) {
-        long timeoutNanos = TIMEOUT_INTERVALS * context.settings.intervalNanos() << backoffShift;
+        long timeoutNanos = Backoff.delay(TIMEOUT_INTERVALS, missedReplies, MAX_TIMEOUT_INTERVALS)
+                * context.settings.intervalNanos();
         source.deadlineNanos = context.nowNanos + timeoutNanos + 2 * source.lastReplyNanos;
     }
 
@@ -168,7 +170,7 @@ final class DeltaPuller {
             if (delta.more()) restartTimeout(source); // a step of the reply; gossip does not show that it will come
             return;
         }
-        backoffShift = 0;
+        missedReplies = 0;
         source.lastReplyNanos = context.nowNanos - source.sentNanos;
         if (delta.more()) source.window.onReply(source.window.bytes(), source.lastReplyNanos);
         boolean hasAdvanced = noteProgress(from, source);
@@ -225,7 +227,7 @@ final class DeltaPuller {
                 scheduleCheck(peer, source);
             } else {
                 // The reply may be queued on a slow link, where asking again and again would only add copies.
-                backoffShift = Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT);
+                missedReplies++;
                 stop(peer);
                 rounds.extend(false);
             }

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.state.StateMessage.Comparison;
 import dev.grapevine.state.StateMessage.Entries;
 import dev.grapevine.state.StateMessage.Fetch;
@@ -38,8 +39,8 @@ final class FullReconciliation {
     private static final int MAX_CHANGED_KEYS = 4096; // keys that may change on either side during a session
     private static final int MAX_RESPONDER_SESSIONS = 64;
     private static final int MAX_MESSAGES_PER_INPUT = 8;
-    private static final int MAX_BACKOFF_SHIFT = 6;
-    private static final int MAX_TIMEOUT_SHIFT = 3;
+    private static final int MAX_BACKOFF_INTERVALS = 64;
+    private static final int MAX_TIMEOUT_FACTOR = 8;
 
     private final class InitiatorSession {
         final Address peer;
@@ -98,7 +99,7 @@ final class FullReconciliation {
     private @Nullable InitiatorSession initiatorSession;
     private boolean isMerging; // true while merging the peer's entries
     private long notBeforeNanos = Long.MIN_VALUE;
-    private int backoffShift;
+    private int failures; // of consecutive sessions
 
     FullReconciliation(ReplicaContext context, Outbox outbox, GossipRounds rounds, SizeLimit limit) {
         this.limit = limit;
@@ -153,8 +154,9 @@ final class FullReconciliation {
 
     private void endSession(boolean failed) {
         initiatorSession = null;
-        backoffShift = failed ? Math.min(backoffShift + 1, MAX_BACKOFF_SHIFT) : 0;
-        long periods = (1L << backoffShift) + context.random.nextInt(1 << backoffShift);
+        failures = failed ? failures + 1 : 0;
+        long periods = Backoff.delay(1, failures, MAX_BACKOFF_INTERVALS);
+        periods += context.random.nextInt((int) periods);
         notBeforeNanos = context.nowNanos + periods * context.settings.intervalNanos();
     }
 
@@ -178,7 +180,7 @@ final class FullReconciliation {
     // Grows after failures: under packet loss TCP may need longer than the base timeout, and a late response is
     // useless.
     private long fetchDeadlineNanos() {
-        return context.nowNanos + (timeoutNanos << Math.min(backoffShift + 1, MAX_TIMEOUT_SHIFT));
+        return context.nowNanos + Backoff.delay(2 * timeoutNanos, failures, MAX_TIMEOUT_FACTOR * timeoutNanos);
     }
 
     private void request(InitiatorSession session, boolean allOthers, long[] requestedIds, List<StateKey> keys) {
@@ -338,7 +340,7 @@ final class FullReconciliation {
     void respond() {
         responderSessions
                 .values()
-                .removeIf(session -> context.nowNanos - session.heardNanos > timeoutNanos << MAX_TIMEOUT_SHIFT + 1);
+                .removeIf(session -> context.nowNanos - session.heardNanos > 2 * MAX_TIMEOUT_FACTOR * timeoutNanos);
         if (responderSessions.isEmpty()) return;
         int messages = 0;
         for (SessionKey key : List.copyOf(responderSessions.keySet())) {

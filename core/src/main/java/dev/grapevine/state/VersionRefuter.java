@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.internal.Backoff;
+
 /** Refutes claims of versions that this node never wrote, because of which all nodes would ignore its next writes. */
 final class VersionRefuter {
     private static final long MAX_REFUTED_VERSION = 1L << 56; // leaves ample room below MAX_VERSION
@@ -8,7 +10,7 @@ final class VersionRefuter {
     private final ReplicaContext context;
     private final Runnable newGeneration;
     private long refutedNanos = Long.MIN_VALUE / 2;
-    private long backoffNanos;
+    private int repeats;
 
     VersionRefuter(ReplicaContext context, Runnable newGeneration) {
         this.context = context;
@@ -22,10 +24,10 @@ final class VersionRefuter {
         OriginLog log = context.store.logs.get(localOrigin);
         if (version <= (log == null ? 0 : log.maxVersion)) return false;
         long elapsedNanos = context.nowNanos - refutedNanos;
-        if (elapsedNanos < backoffNanos) return true;
         long intervalNanos = context.settings.intervalNanos();
-        boolean repeated = elapsedNanos < 8 * Math.max(backoffNanos, intervalNanos);
-        backoffNanos = repeated ? Math.min(MAX_BACKOFF_NANOS, 2 * backoffNanos + intervalNanos) : 0;
+        long backoffNanos = Backoff.delay(intervalNanos, repeats, MAX_BACKOFF_NANOS);
+        if (repeats > 0 && elapsedNanos < backoffNanos) return true;
+        repeats = elapsedNanos < 8 * backoffNanos ? repeats + 1 : 0;
         refutedNanos = context.nowNanos;
         if (version > MAX_REFUTED_VERSION) {
             newGeneration.run(); // too few versions are left above it

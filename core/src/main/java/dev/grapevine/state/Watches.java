@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.SpanningTree;
@@ -26,7 +27,7 @@ final class Watches {
 
     private static final int MAX_RELAYED = 1024;
     private static final int MAX_RETRY_INTERVALS = 10;
-    private static final int RETRIES_WITHOUT_BACKOFF = 2;
+    private static final long RETRIES_WITHOUT_BACKOFF = 2;
     private static final long RELAY_TTL_NANOS = 60_000_000_000L;
 
     /** A watch that this node has started. */
@@ -103,7 +104,7 @@ final class Watches {
         long timeoutNanos = Math.max(
                 4 * roundTripNanos,
                 deferred.isEmpty()
-                        ? intervalNanos << Math.clamp(watch.retries - RETRIES_WITHOUT_BACKOFF, 0, 4)
+                        ? Backoff.delay(intervalNanos, watch.retries - RETRIES_WITHOUT_BACKOFF, 16 * intervalNanos)
                         : intervalNanos / 4);
         LiveView view = context.view;
         watch.acks.set(view.selfIndex());

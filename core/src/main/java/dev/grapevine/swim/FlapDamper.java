@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
 import java.util.ArrayDeque;
@@ -24,7 +25,7 @@ final class FlapDamper {
 
     private static final int HOLD_DOWN_ACKS =
             20; // elapsed time alone is weak evidence, because a degraded node probes rarely
-    private static final int MAX_DOUBLINGS = 4;
+    private static final int MAX_HOLD_DOWN_INTERVALS = 16 * HOLD_DOWN_INTERVALS;
     private static final int MAX_HOLD_DOWNS = 10; // after this many hold-down times the node rejoins regardless
     private static final int PARTITION_MEMBERS =
             3; // with fewer, a few degraded nodes could look like a partition to each other
@@ -37,7 +38,7 @@ final class FlapDamper {
     private final LinkedHashMap<String, Long> unreachable = new LinkedHashMap<>(); // name to time, latest last
     private boolean quarantined;
     private long quarantinedNanos;
-    private int doublings;
+    private int relapses;
     private long claimedIncarnation;
 
     FlapDamper(MembershipContext context, LocalHealth health) {
@@ -54,7 +55,7 @@ final class FlapDamper {
             claimedIncarnation = Math.max(claimedIncarnation, incarnation);
             return true;
         }
-        if (context.nowNanos - quarantinedNanos > 2 * MAX_HOLD_DOWNS * holdDownNanos()) doublings = 0;
+        if (context.nowNanos - quarantinedNanos > 2 * MAX_HOLD_DOWNS * holdDownNanos()) relapses = 0;
         if (status == Status.SUSPECT) addNow(refutations, REFUTATION_WINDOW_INTERVALS);
         if (status != Status.FAILED) return false;
         if (!failedWithin(SAME_FAILURE_INTERVALS)) addNow(failures, FAILURE_WINDOW_INTERVALS);
@@ -82,7 +83,7 @@ final class FlapDamper {
         boolean timedOut = context.nowNanos >= quarantinedNanos + MAX_HOLD_DOWNS * holdDownNanos();
         if (!recovered && !sawPartition() && !timedOut) return false;
         quarantined = false;
-        if (!sawPartition()) doublings = Math.min(MAX_DOUBLINGS, doublings + 1);
+        if (!sawPartition()) relapses++;
         return true;
     }
 
@@ -123,7 +124,7 @@ final class FlapDamper {
     }
 
     private long holdDownNanos() {
-        return nanos(HOLD_DOWN_INTERVALS) << doublings;
+        return Backoff.delay(nanos(HOLD_DOWN_INTERVALS), relapses, nanos(MAX_HOLD_DOWN_INTERVALS));
     }
 
     private long nanos(int probeIntervals) {

@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Message.Announce.Kind;
@@ -24,7 +25,7 @@ import java.util.Map;
 final class JoinHandler {
     private static final int MIN_JOIN_GROUP = 3; // smaller groups are admitted one by one
     private static final int MIN_RETURN_GROUP = 8; // fewer are left to gossip
-    private static final int MAX_GROUP_BACKOFF_SHIFT = 4;
+    private static final int MAX_GROUP_BACKOFF_FACTOR = 16;
     private static final int MAX_BATCH = 50_000;
 
     private final MembershipContext context;
@@ -34,7 +35,7 @@ final class JoinHandler {
     private final Map<Kind, Map<String, Member>> batches = new EnumMap<>(Kind.class); // batches to announce
     private long lastAdmittedNanos = Long.MIN_VALUE / 2;
     private long lastGroupAdmittedNanos = Long.MIN_VALUE / 2; // when the last group was admitted
-    private int groupBackoffShift;
+    private int consecutiveGroups;
 
     JoinHandler(MembershipContext context, MemberList memberList, Prober prober, MemberAnnouncer announcer) {
         this.context = context;
@@ -150,7 +151,8 @@ final class JoinHandler {
      */
     private void awaitMoreJoiners() {
         long quietNanos = context.health.backOff(context.settings.gossipIntervalNanos() / 4);
-        long latestNanos = lastAdmittedNanos + (quietNanos << groupBackoffShift);
+        long latestNanos =
+                lastAdmittedNanos + Backoff.delay(quietNanos, consecutiveGroups, MAX_GROUP_BACKOFF_FACTOR * quietNanos);
         context.timers.set(
                 new Timer.AnnounceDue(Kind.JOINED),
                 Math.clamp(latestNanos, context.nowNanos, context.nowNanos + quietNanos));
@@ -173,7 +175,7 @@ final class JoinHandler {
         if (batch == null) return;
         if (kind == Kind.JOINED) {
             boolean followsGroup = context.nowNanos - lastGroupAdmittedNanos < maxGroupIntervalNanos() * 2;
-            groupBackoffShift = followsGroup ? Math.min(MAX_GROUP_BACKOFF_SHIFT, groupBackoffShift + 1) : 0;
+            consecutiveGroups = followsGroup ? consecutiveGroups + 1 : 0;
             lastAdmittedNanos = context.nowNanos;
             if (batch.size() < MIN_JOIN_GROUP && context.table.live() <= MemberAnnouncer.SMALL_CLUSTER) {
                 for (Member joiner : batch.values()) admitNow(joiner, Route.datagram(joiner.address()));
@@ -195,7 +197,7 @@ final class JoinHandler {
     }
 
     private long maxGroupIntervalNanos() {
-        return context.settings.gossipIntervalNanos() / 4 << MAX_GROUP_BACKOFF_SHIFT;
+        return context.settings.gossipIntervalNanos() / 4 * MAX_GROUP_BACKOFF_FACTOR;
     }
 
     /** Sends the table to one joiner immediately. The others are notified shortly after. */

@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
@@ -44,9 +45,9 @@ final class SeedList {
         }
     }
 
-    private static final int MAX_BACKOFF_SHIFT = 6;
-    private static final int MAX_BACKOFF_SHIFT_ALONE = 3;
-    private static final int MAX_BACKOFF_SHIFT_STARTING = 1;
+    private static final int MAX_BACKOFF_FACTOR = 64;
+    private static final int MAX_BACKOFF_FACTOR_ALONE = 8;
+    private static final int MAX_BACKOFF_FACTOR_STARTING = 2;
     private static final int MISMATCH_RETRIES =
             20; // retry intervals for which a seed that rejected this node counts as running
     static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
@@ -268,14 +269,15 @@ final class SeedList {
     static long retryDelayNanos(MembershipContext context, int attempt, boolean isAwaited) {
         // Once in a cluster, a missing seed may be in another partition, so back off further than when alone. The first
         // retries are fast, because a packet may be lost, and a busy seed replies through other members.
-        int maxShift = context.table.live() > 1 ? MAX_BACKOFF_SHIFT : MAX_BACKOFF_SHIFT_ALONE;
+        int maxFactor = context.table.live() > 1 ? MAX_BACKOFF_FACTOR : MAX_BACKOFF_FACTOR_ALONE;
         // Silence is evidence of a cold start only if this node kept asking.
-        if (isAwaited) maxShift = MAX_BACKOFF_SHIFT_STARTING;
-        int backoffShift = Math.min(attempt - FAST_ATTEMPTS, maxShift);
+        if (isAwaited) maxFactor = MAX_BACKOFF_FACTOR_STARTING;
+        int retries = attempt - FAST_ATTEMPTS;
+        long retryNanos = context.settings.seedRetryNanos();
         return context.jittered(
-                backoffShift < 0
-                        ? context.health.backOff(context.settings.seedRetryNanos() / 4)
-                        : context.settings.seedRetryNanos() << backoffShift);
+                retries < 0
+                        ? context.health.backOff(retryNanos / 4)
+                        : Backoff.delay(retryNanos, retries, maxFactor * retryNanos));
     }
 
     /** Returns the host names whose latest lookup found no address, sorted. Thread-safe. */

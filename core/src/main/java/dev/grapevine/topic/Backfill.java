@@ -112,7 +112,7 @@ final class Backfill {
         if (next == null) return false;
         long number = request.batch.data.number();
         context.send(next.address, new TopicMessage.Want(log.key, number, number, false));
-        long timeoutNanos = context.adaptiveTimeout(context.settings.ackTimeoutNanos()) << next.timeouts;
+        long timeoutNanos = context.retryTimeout(context.settings.ackTimeoutNanos(), next.timeouts);
         request.dueNanos = context.nowNanos + timeoutNanos + queuedBytes * NANOS_PER_BYTE;
         return true;
     }

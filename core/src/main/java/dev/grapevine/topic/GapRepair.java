@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.membership.Member;
 import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicContext.Timer;
@@ -152,8 +153,7 @@ final class GapRepair {
         PublisherLog.Link link = log == null ? null : log.linkOrNull(peer);
         if (graft && link != null) link.prunedNanos = Long.MIN_VALUE; // accept pushes from this peer again
         context.send(peer, new TopicMessage.Want(id.publisher(), id.number(), last, graft));
-        long timeout =
-                context.adaptiveTimeout(context.settings.requestTimeoutNanos()) << Math.clamp(entry.attempts - 5, 0, 4);
+        long timeout = context.retryTimeout(context.settings.requestTimeoutNanos(), entry.attempts - 5);
         context.timers.set(id, context.nowNanos + timeout);
     }
 
@@ -374,7 +374,8 @@ final class GapRepair {
         if (progressed) emptyComparisons = 0;
         // Not while news may be spreading by pull: that takes O(log N) rounds, which a backoff would stretch to O(N).
         int retries = emptyComparisons - (int) (2 * Math.log(context.liveMembers) + 4);
-        if (context.nowNanos - lastCompareNanos < context.settings.settleNanos() << Math.clamp(retries, 0, 6)) return;
+        long roundNanos = context.settings.settleNanos();
+        if (context.nowNanos - lastCompareNanos < Backoff.delay(roundNanos, retries, 64 * roundNanos)) return;
         if (!progressed) emptyComparisons++;
         progressWhenCompared = progress;
         lastCompareNanos = context.nowNanos;
@@ -430,7 +431,7 @@ final class GapRepair {
         boolean catchingUp = due.waitNanos() <= 8 * context.settings.settleNanos() && !context.logs.isEmpty();
         if (droppedEarly.isEmpty() && !catchingUp || member == null) return;
         if (member.isLive()) sendWatermarks(member.address(), droppedEarly);
-        long waitNanos = Math.min(2 * due.waitNanos(), context.settings.antiEntropyWindowNanos() / 8);
+        long waitNanos = Backoff.delay(due.waitNanos(), 1, context.settings.antiEntropyWindowNanos() / 8);
         context.timers.set(
                 new Timer.Remind(due.member(), due.sinceNanos(), waitNanos), context.nowNanos + due.waitNanos());
     }

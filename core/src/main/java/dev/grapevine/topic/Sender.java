@@ -283,8 +283,7 @@ final class Sender {
                 announced.add(new Available(log.key, id.number(), batch == null ? 0 : batch.hops));
                 pending.isRetried = true;
                 pending.dueNanos = context.nowNanos
-                        + (context.adaptiveTimeout(context.settings.ackTimeoutNanos())
-                                << Math.clamp(++pending.attempts - 3, 0, 5));
+                        + context.retryTimeout(context.settings.ackTimeoutNanos(), ++pending.attempts - 3);
             }
             next = Math.min(next, pending.dueNanos);
         }

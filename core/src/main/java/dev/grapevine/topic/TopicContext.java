@@ -2,6 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.ProtocolContext;
@@ -236,5 +237,11 @@ final class TopicContext {
     /** Returns a timeout of {@code nanos}, extended by a multiple of the current delay. */
     long adaptiveTimeout(long nanos) {
         return nanos + delayNanos * Math.clamp(nanos / (2 * settings.ackDelayNanos()), 1, MAX_DELAY_MULTIPLE);
+    }
+
+    /** Returns an {@linkplain #adaptiveTimeout adaptive timeout} with backoff, up to 16 times its length. */
+    long retryTimeout(long nanos, int retries) {
+        long timeoutNanos = adaptiveTimeout(nanos);
+        return Backoff.delay(timeoutNanos, retries, 16 * timeoutNanos);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.internal.Backoff;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,7 @@ final class Channel {
     private long sentNanos;
     private long received;
     private boolean isCalling;
-    private long backoffNanos;
+    private long failures; // since the last frame arrived
     private long retryNanos;
     private long unansweredSinceNanos = Long.MAX_VALUE;
 
@@ -62,15 +63,14 @@ final class Channel {
         isCalling = false;
         if (wasAnswered) return;
         sent = acked;
-        backoffNanos = Math.clamp(2 * backoffNanos, MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
-        retryNanos = nowNanos + backoffNanos;
+        retryNanos = nowNanos + Backoff.delay(MIN_BACKOFF_NANOS, failures++, MAX_BACKOFF_NANOS);
     }
 
     /** Handles a frame of this epoch, and returns the messages that are new. */
     List<Message> onFrame(Frame frame) {
         if (frame.first > received || frame.received > acked + unacked.size()) return List.of();
         if (frame.received > acked) unansweredSinceNanos = Long.MAX_VALUE;
-        backoffNanos = 0;
+        failures = 0;
         retryNanos = 0;
         for (; acked < frame.received; acked++) unacked.remove();
         int known = (int) Math.min(received - frame.first, frame.messages.size());

@@ -3,6 +3,7 @@ package dev.grapevine.coordination.engine;
 import dev.grapevine.coordination.engine.JobRecord.Attempt;
 import dev.grapevine.coordination.engine.JobRecord.Outcome;
 import dev.grapevine.coordination.engine.JobRecord.Retry;
+import dev.grapevine.internal.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,7 +26,7 @@ public record JobPolicy(
     /** A clock that goes back further has been corrected, and the schedule follows it, as in cron(8). */
     private static final long MAX_CLOCK_STEP = Duration.ofHours(3).toMillis();
 
-    private static final int MAX_BACKOFF_SHIFT = 6;
+    private static final int MAX_BACKOFF_FACTOR = 64;
 
     /** What becomes of occurrences that are later than the threshold. */
     public enum Misfire {
@@ -140,7 +141,7 @@ public record JobPolicy(
                     of.scheduled(),
                     of.isTriggered(),
                     of.number() + 1,
-                    now + (retryDelay << Math.min(of.number() - 1, MAX_BACKOFF_SHIFT))));
+                    now + Backoff.delay(retryDelay, of.number() - 1L, MAX_BACKOFF_FACTOR * retryDelay)));
         retries.sort(Comparator.comparingLong(Retry::due));
         return record(record.cursor(), record.triggered(), retries, attempts);
     }

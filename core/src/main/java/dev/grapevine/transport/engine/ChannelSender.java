@@ -1,5 +1,6 @@
 package dev.grapevine.transport.engine;
 
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.transport.engine.TransportMessage.Segment;
 import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
 import dev.grapevine.wire.Encodable;
@@ -122,9 +123,8 @@ final class ChannelSender {
     }
 
     private long timeoutNanos() {
-        return Math.min(
-                Math.max(3 * rttNanos, minTimeoutNanos) << Math.min(timeouts, 8),
-                Math.max(maxTimeoutNanos, 2 * rttNanos));
+        return Backoff.delay(
+                Math.max(3 * rttNanos, minTimeoutNanos), timeouts, Math.max(maxTimeoutNanos, 2 * rttNanos));
     }
 
     private void fillWindow(long nowNanos) {

@@ -3,6 +3,7 @@ package dev.grapevine.transport.engine;
 import static dev.grapevine.transport.engine.TransportSettings.MIN_PACKET_BYTES;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.transport.PathStatus;
@@ -32,12 +33,12 @@ final class Paths {
     private static final int SEARCH_ROUNDS = 2;
     private static final int MAX_ESCALATED = 16; // an overloaded node must not answer loss with connections
     private static final int LARGE_PACKETS_BEFORE_SEARCH = 4;
-    private static final int CONGESTED_ESCALATION_DOUBLINGS = 3; // one per eight ack timeouts
+    private static final int CONGESTED_ESCALATION_TIMEOUTS = 8;
     private static final int PEERS_BEFORE_ASSUMING_TCP = 2;
-    private static final int MAX_RETEST_DOUBLINGS = 5;
-    private static final int MTU_RETEST_DOUBLINGS = 6;
-    private static final int MAX_LIVE_CHECK_DOUBLINGS = 2;
-    private static final int MAX_FAILED_CHECK_DOUBLINGS = 7;
+    private static final int MAX_RETEST_TIMEOUTS = 32;
+    private static final int MTU_RETEST_TIMEOUTS = 64;
+    private static final int MAX_LIVE_CHECK_TIMEOUTS = 4;
+    private static final int MAX_FAILED_CHECK_TIMEOUTS = 128;
     private static final long SEARCH_INTERVAL_NANOS = 600_000_000_000L; // RFC 8899, PMTU_RAISE_TIMER
     private static final long SWEEP_INTERVAL_NANOS = 10_000_000_000L;
     private static final long IDLE_NANOS = 60_000_000_000L;
@@ -130,7 +131,7 @@ final class Paths {
         if (isWorse(path) && context.nowNanos >= path.nextRetestNanos) retest(path);
         if (path.reported != null && path.reported.isMtuReduced() && context.nowNanos >= path.nextMtuRetestNanos) {
             // Searches need large messages, and the report must end without them too.
-            path.nextMtuRetestNanos = context.nowNanos + context.backoffNanos(MTU_RETEST_DOUBLINGS);
+            path.nextMtuRetestNanos = context.nowNanos + context.jitteredNanos(MTU_RETEST_TIMEOUTS);
             carriers.probeUdp(to, path.token, context.settings.maxPacketBytes());
         }
     }
@@ -233,7 +234,7 @@ final class Paths {
     private boolean mayEscalate() {
         if (!context.host.isCongested()) return true;
         if (context.nowNanos < nextEscalationNanos) return false;
-        nextEscalationNanos = context.nowNanos + context.backoffNanos(CONGESTED_ESCALATION_DOUBLINGS);
+        nextEscalationNanos = context.nowNanos + context.jitteredNanos(CONGESTED_ESCALATION_TIMEOUTS);
         return true;
     }
 
@@ -246,7 +247,7 @@ final class Paths {
     private void endSearch(Path path, PathCheck check) {
         boolean shrinks = check.ackedBytes < path.packetBytes;
         path.packetBytes = check.ackedBytes;
-        long backoff = context.backoffNanos(2 * Math.min(path.failedSearches++, 8));
+        long backoff = context.jitteredNanos(Backoff.delay(1, 2L * path.failedSearches++, 1 << 16));
         path.nextSearchNanos = context.nowNanos + Math.min(backoff, SEARCH_INTERVAL_NANOS);
         endCheck(path, check, shrinks);
         if (!reporter.isSettled(path)) search(path); // it may have been loss
@@ -261,8 +262,9 @@ final class Paths {
     }
 
     private void onUnreachable(Path path) {
-        int maxDoublings = context.isLiveMember(path.peer) ? MAX_LIVE_CHECK_DOUBLINGS : MAX_FAILED_CHECK_DOUBLINGS;
-        path.nextCheckNanos = context.nowNanos + context.backoffNanos(Math.min(path.failedChecks++, maxDoublings));
+        int maxTimeouts = context.isLiveMember(path.peer) ? MAX_LIVE_CHECK_TIMEOUTS : MAX_FAILED_CHECK_TIMEOUTS;
+        path.nextCheckNanos =
+                context.nowNanos + context.jitteredNanos(Backoff.delay(1, path.failedChecks++, maxTimeouts));
         timers.cancel(new Timer(path, true));
     }
 
@@ -369,7 +371,7 @@ final class Paths {
 
     private void restartRetests(Path path) {
         path.retests = 0;
-        path.nextRetestNanos = context.nowNanos + context.backoffNanos(0);
+        path.nextRetestNanos = context.nowNanos + context.jitteredNanos(1);
     }
 
     private void retest(Path path) {
@@ -381,7 +383,8 @@ final class Paths {
             reporter.update(path);
         }
         path.retestedNanos = context.nowNanos;
-        path.nextRetestNanos = context.nowNanos + context.backoffNanos(Math.min(++path.retests, MAX_RETEST_DOUBLINGS));
+        path.nextRetestNanos =
+                context.nowNanos + context.jitteredNanos(Backoff.delay(1, ++path.retests, MAX_RETEST_TIMEOUTS));
         if (!path.carrier.equals(path.preferred)) probe(path, path.preferred);
         if (!context.isLiveMember(path.peer)) return;
         if (path.hasTcpFailed() && !path.isProbingTcp) probeTcp(path);

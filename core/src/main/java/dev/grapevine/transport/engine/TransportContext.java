@@ -182,9 +182,9 @@ final class TransportContext {
         return (int) envelope.secret().derive(Purpose.TOKEN, ++draws, 0, 0);
     }
 
-    /** Returns {@code timeoutNanos << doublings} with up to 25 % of jitter, so that nodes do not retry together. */
-    long backoffNanos(int doublings) {
-        long nanos = timeoutNanos << doublings;
+    /** Returns so many ack timeouts with up to 25 % of jitter, so that nodes do not retry together. */
+    long jitteredNanos(long timeouts) {
+        long nanos = timeouts * timeoutNanos;
         return nanos + Math.floorMod(Hash.join(MemberHashes.hash(self.name()), ++draws), nanos / 4);
     }
 

@@ -3,6 +3,7 @@ package dev.grapevine.bitcoin;
 import dev.grapevine.bitcoin.Peer.Origin;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
+import dev.grapevine.internal.Backoff;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -28,7 +29,7 @@ final class PeerManager {
     private final BitcoinContext context;
     private final Map<Long, Peer> connected = new LinkedHashMap<>(); // by stream
     private final Map<Long, Address> dialing = new LinkedHashMap<>(); // pending connections, by stream
-    private final Map<Address, Long> backoffs = new HashMap<>(); // reconnect backoff of manual peers; never iterated
+    private final Map<Address, Long> failures = new HashMap<>(); // of connections to manual peers; never iterated
     private final Map<Address, Long> notBefore = new HashMap<>(); // never iterated
     private final Map<String, Long> bans = new LinkedHashMap<>(); // expiry by host
     private final List<Address> manualPeers;
@@ -68,7 +69,7 @@ final class PeerManager {
     /** Removes a manual peer and disconnects it. */
     void removeManual(Address address) {
         manualPeers.remove(address);
-        backoffs.remove(address);
+        failures.remove(address);
         notBefore.remove(address);
         for (long stream : List.copyOf(dialing.keySet()))
             if (dialing.remove(stream, address)) context.add(new Effect.CloseStream(stream));
@@ -261,16 +262,15 @@ final class PeerManager {
         context.sync.onDisconnect(peer);
         context.observer.onDisconnect(peer);
         peer.clear(context);
-        if (context.now() - peer.openedNanos >= MAX_BACKOFF_NANOS) backoffs.remove(peer.address);
+        if (context.now() - peer.openedNanos >= MAX_BACKOFF_NANOS) failures.remove(peer.address);
         if (!peer.isInbound()) retryLater(peer.address);
     }
 
     private void retryLater(Address address) {
         if (manualPeers.contains(address)) {
             long maxNanos = context.settings.listenOnly ? PeerObserver.POLL_NANOS : MAX_BACKOFF_NANOS;
-            long backoff = Math.min(maxNanos, 2 * backoffs.getOrDefault(address, MIN_BACKOFF_NANOS / 2));
-            backoffs.put(address, backoff);
-            notBefore.put(address, context.now() + backoff);
+            long retries = failures.merge(address, 1L, Long::sum) - 1;
+            notBefore.put(address, context.now() + Backoff.delay(MIN_BACKOFF_NANOS, retries, maxNanos));
         }
         context.timers.set(new Timer.Dial(), context.now() + MIN_BACKOFF_NANOS);
     }

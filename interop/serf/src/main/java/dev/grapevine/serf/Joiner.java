@@ -3,6 +3,7 @@ package dev.grapevine.serf;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.Backoff;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -281,7 +282,7 @@ final class Joiner {
             else if (validate(key) == null && resolvingForRejoin.size() < 64 && resolvingForRejoin.add(key))
                 resolve(key);
         }
-        long backoff = Math.min(context.settings.reconnectNanos, SECOND << Math.min(20, ++isolationAttempts));
+        long backoff = Backoff.delay(SECOND, ++isolationAttempts, context.settings.reconnectNanos);
         context.timers.set(Timer.Singleton.ISOLATION, context.now() + backoff + context.random.nextLong(SECOND));
     }
 }

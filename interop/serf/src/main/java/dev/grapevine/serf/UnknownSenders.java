@@ -1,6 +1,7 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -14,12 +15,12 @@ import java.util.Map;
  */
 final class UnknownSenders {
     private static final int MAX_TRACKED = 256;
-    private static final int MAX_DOUBLINGS = 6;
+    private static final int MAX_BACKOFF_INTERVALS = 64;
 
-    private record Backoff(int doublings, long notBeforeNanos) {}
+    private record Retry(long intervals, long notBeforeNanos) {}
 
     private final SerfContext context;
-    private final Map<Address, Backoff> backoffs = new LinkedHashMap<>();
+    private final Map<Address, Retry> retries = new LinkedHashMap<>();
     private boolean waiting;
     private long notBeforeNanos = Long.MIN_VALUE;
 
@@ -33,7 +34,7 @@ final class UnknownSenders {
                 || context.nodes.containsAddress(from)
                 || waiting
                 || context.now() < notBeforeNanos) return;
-        Backoff previous = backoffs.get(from);
+        Retry previous = retries.get(from);
         if (previous != null && context.now() < previous.notBeforeNanos) return;
         waiting = true;
         // Wait two rounds: gossip about a join usually arrives just after the new member's own packets.
@@ -46,20 +47,19 @@ final class UnknownSenders {
         waiting = false;
         if (context.memberlist.isInactive() || context.nodes.containsAddress(address)) return;
         notBeforeNanos = context.now() + context.settings.timings.probeNanos();
-        Backoff previous = backoffs.remove(address);
-        int doublings = previous == null ? 0 : Math.min(previous.doublings + 1, MAX_DOUBLINGS);
-        backOff(address, doublings);
+        Retry previous = retries.remove(address);
+        backOff(address, previous == null ? 1 : Backoff.delay(previous.intervals, 1, MAX_BACKOFF_INTERVALS));
         context.streams.pushPull(address, false, error -> {
             // The node responded but advertises a different address: it is multi-homed or behind NAT.
-            if (error == null && !context.nodes.containsAddress(address)) backOff(address, MAX_DOUBLINGS);
+            if (error == null && !context.nodes.containsAddress(address)) backOff(address, MAX_BACKOFF_INTERVALS);
         });
     }
 
-    private void backOff(Address address, int doublings) {
-        backoffs.remove(address);
-        long delay = context.settings.timings.pushPullNanos() << doublings;
-        backoffs.put(address, new Backoff(doublings, context.now() + delay));
-        if (backoffs.size() > MAX_TRACKED)
-            backoffs.remove(backoffs.keySet().iterator().next());
+    private void backOff(Address address, long intervals) {
+        retries.remove(address);
+        long delay = context.settings.timings.pushPullNanos() * intervals;
+        retries.put(address, new Retry(intervals, context.now() + delay));
+        if (retries.size() > MAX_TRACKED)
+            retries.remove(retries.keySet().iterator().next());
     }
 }

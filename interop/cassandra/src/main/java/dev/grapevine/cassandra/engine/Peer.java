@@ -3,6 +3,7 @@ package dev.grapevine.cassandra.engine;
 import dev.grapevine.cassandra.ConnectFailure;
 import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.core.Address;
+import dev.grapevine.internal.Backoff;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +34,7 @@ final class Peer {
     boolean reconnected; // since the last ACK
     long clockSkewMillis; // its clock minus ours
     private long notBeforeNanos;
-    private long backoffNanos = MIN_BACKOFF_NANOS;
+    private long retries;
 
     final InferredView view;
 
@@ -57,9 +58,9 @@ final class Peer {
         echoReceived = false; // the next echo tells a node that is gone from one that ignores gossip
         // The handshake has worked before, so the settings are not to blame.
         failure = cause == ConnectFailure.HANDSHAKE_FAILED && ackReceived ? ConnectFailure.TIMED_OUT : cause;
-        if (isUnnoticed(cause) || cause == ConnectFailure.NOT_GOSSIPING) backoffNanos = MIN_BACKOFF_NANOS;
+        if (isUnnoticed(cause) || cause == ConnectFailure.NOT_GOSSIPING) retries = 0;
+        long backoffNanos = Backoff.delay(MIN_BACKOFF_NANOS, retries++, MAX_BACKOFF_NANOS);
         notBeforeNanos = nowNanos + (isLogged(failure) ? MISCONFIGURED_BACKOFF_NANOS : backoffNanos);
-        backoffNanos = Math.min(MAX_BACKOFF_NANOS, 2 * backoffNanos);
     }
 
     void onAck() {
@@ -67,13 +68,13 @@ final class Peer {
         failure = null;
         ackReceived = true;
         reconnected = false;
-        backoffNanos = MIN_BACKOFF_NANOS;
+        retries = 0;
     }
 
     /** Cancels the backoff, because gossip shows that the node is up again. */
     void resetBackoff() {
         notBeforeNanos = 0;
-        backoffNanos = MIN_BACKOFF_NANOS;
+        retries = 0;
     }
 
     /** Returns whether each attempt causes a warning in the node's log. */
