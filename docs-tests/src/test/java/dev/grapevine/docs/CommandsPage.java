@@ -2,10 +2,12 @@ package dev.grapevine.docs;
 
 import static dev.grapevine.docs.Markdown.code;
 import static dev.grapevine.docs.Markdown.escape;
+import static java.util.stream.Collectors.joining;
 
 import dev.grapevine.cli.CommandTree;
 import dev.grapevine.cli.sim.ScenarioOptions;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -16,6 +18,13 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** Describes every command and option from picocli's model. */
 final class CommandsPage {
+    /** An option that this many commands share is described once. */
+    private static final int COMMON_FROM = 7;
+
+    private static final String USUAL_EXIT_CODES = "`0` success; `1` failure; `2` usage error";
+
+    private record Argument(String syntax, String meaning) {}
+
     private CommandsPage() {}
 
     static Markdown render() {
@@ -28,7 +37,14 @@ final class CommandsPage {
             page.row(
                     "[" + code(command.qualifiedName()) + "](#" + command.qualifiedName("-") + ")",
                     text(command.usageMessage().description()[0]));
-        commands.forEach(command -> describe(command, page));
+        List<Argument> all = commands.stream().flatMap(CommandsPage::arguments).toList();
+        List<Argument> common = all.stream()
+                .distinct()
+                .filter(argument -> Collections.frequency(all, argument) >= COMMON_FROM)
+                .toList();
+        table(common, page.block("## Common options"));
+        page.block("Exit codes, unless a command lists its own: " + USUAL_EXIT_CODES + ".");
+        commands.forEach(command -> describe(command, common, page));
         return page;
     }
 
@@ -39,31 +55,40 @@ final class CommandsPage {
                 .flatMap(command -> Stream.concat(Stream.of(command.getCommandSpec()), below(command)));
     }
 
-    private static void describe(CommandSpec command, Markdown page) {
+    private static void describe(CommandSpec command, List<Argument> common, Markdown page) {
         UsageMessageSpec usage = command.usageMessage();
         page.block("## " + command.qualifiedName()).block(text(usage.description()));
-        List<? extends ArgSpec> arguments = Stream.concat(
-                        command.positionalParameters().stream(),
-                        command.options().stream().filter(option -> !option.usageHelp() && !option.versionHelp()))
-                .filter(argument -> !argument.hidden())
-                .toList();
-        if (!arguments.isEmpty()) page.table("argument", "meaning");
-        for (ArgSpec argument : arguments)
-            page.row(code(syntax(argument)), (argument.required() ? "Required. " : "") + text(argument.description()));
+        table(arguments(command).filter(argument -> !common.contains(argument)).toList(), page);
+        String shared = arguments(command)
+                .filter(common::contains)
+                .map(argument -> code(argument.syntax().replaceFirst(" [^-].*", "")))
+                .collect(joining(", "));
+        if (!shared.isEmpty()) page.block("[Common options](#common-options): " + shared + ".");
 
-        page.block("Exit codes: "
-                + String.join(
-                        "; ",
-                        usage.exitCodeList().entrySet().stream()
-                                .map(exit -> code(exit.getKey().strip()) + " " + text(exit.getValue()))
-                                .toList())
-                + ".");
+        String exitCodes = usage.exitCodeList().entrySet().stream()
+                .map(exit -> code(exit.getKey().strip()) + " " + text(exit.getValue()))
+                .collect(joining("; "));
+        if (!exitCodes.equals(USUAL_EXIT_CODES)) page.block("Exit codes: " + exitCodes + ".");
         List<String> examples = Arrays.stream(usage.footer())
                 .filter(line -> !line.equals(ScenarioOptions.LIST))
                 .map(String::strip)
                 .toList();
         if (!examples.isEmpty()) page.block("```\n" + String.join("\n", examples) + "\n```");
         if (command.qualifiedName().equals("grapevine sim run")) page.block("```" + ScenarioOptions.list() + "```");
+    }
+
+    private static Stream<Argument> arguments(CommandSpec command) {
+        return Stream.concat(
+                        command.positionalParameters().stream(),
+                        command.options().stream().filter(option -> !option.usageHelp() && !option.versionHelp()))
+                .filter(argument -> !argument.hidden())
+                .map(argument -> new Argument(
+                        syntax(argument), (argument.required() ? "Required. " : "") + text(argument.description())));
+    }
+
+    private static void table(List<Argument> arguments, Markdown page) {
+        if (!arguments.isEmpty()) page.table("argument", "meaning");
+        arguments.forEach(argument -> page.row(code(argument.syntax()), argument.meaning()));
     }
 
     private static String syntax(ArgSpec argument) {
