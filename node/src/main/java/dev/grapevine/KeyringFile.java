@@ -42,11 +42,15 @@ final class KeyringFile {
         if (!Files.exists(file)) return configured;
         try {
             List<String> lines = Files.readAllLines(file);
-            if (lines.size() < 2 || !lines.getFirst().equals(header)) {
+            if (lines.stream().allMatch(line -> line.startsWith("#"))
+                    || !lines.getFirst().equals(header)) {
                 LOG.info("ignoring the keys in {}: the configured primary key has changed", file);
                 return configured;
             }
-            List<Key> keys = lines.stream().skip(1).map(Key::new).toList();
+            List<Key> keys = lines.stream()
+                    .filter(line -> !line.startsWith("#"))
+                    .map(Key::new)
+                    .toList();
             LOG.info(
                     "using the keys in {} instead of the configured ones; the primary key is {}",
                     file,

@@ -48,7 +48,7 @@ final class NodeStore implements AutoCloseable, NodeHealth.Check {
     // Keys of replicated state use other prefixes.
     private static final Key GENERATION = new Key(new byte[] {'g'});
     private static final Key ADDRESSES = new Key(new byte[] {'a'});
-    private static final Key FENCING_TOKEN = new Key(new byte[] {'t'});
+    private static final Key FENCING_TOKEN = new Key(new byte[] {'k'});
     private static final Key SUSPENSION = new Key(new byte[] {'z'});
     private static final int RESTORE_BATCH_BYTES = 1 << 20;
 
@@ -89,7 +89,7 @@ final class NodeStore implements AutoCloseable, NodeHealth.Check {
      */
     long nextGeneration(long epochMillis) {
         byte[] last = metadata.get(GENERATION);
-        long next = last == null || last.length != Long.BYTES
+        long next = last == null || last.length < Long.BYTES
                 ? epochMillis
                 : Math.max(epochMillis, ByteBuffer.wrap(last).getLong() + 1);
         put(GENERATION, ByteBuffer.allocate(Long.BYTES).putLong(next).array());
@@ -109,13 +109,13 @@ final class NodeStore implements AutoCloseable, NodeHealth.Check {
         log.append(List.of(new StorageRecord(key.bytes(), value)));
     }
 
-    /** Returns the persisted peers. Each is a line with its address and, except in old directories, its URL-encoded name. */
+    /** Returns the persisted peers. Each is a line with its address and its URL-encoded name; a later release may add words. */
     List<KnownPeer> knownPeers() {
         byte[] stored = metadata.get(ADDRESSES);
         List<KnownPeer> peers = new ArrayList<>();
         if (stored != null)
             for (String line : new String(stored, StandardCharsets.UTF_8).split("\n")) {
-                String[] fields = line.split(" ", 2);
+                String[] fields = line.split(" ", 3);
                 Address address = Address.parse(fields[0], 0);
                 String name = fields.length == 1 ? "" : URLDecoder.decode(fields[1], StandardCharsets.UTF_8);
                 if (address != null) peers.add(new KnownPeer(name, address));
@@ -136,7 +136,7 @@ final class NodeStore implements AutoCloseable, NodeHealth.Check {
 
     private long fencingToken() {
         byte[] stored = metadata.get(FENCING_TOKEN);
-        return stored == null || stored.length != Long.BYTES
+        return stored == null || stored.length < Long.BYTES
                 ? 0
                 : ByteBuffer.wrap(stored).getLong();
     }

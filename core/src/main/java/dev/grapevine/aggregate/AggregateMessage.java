@@ -50,9 +50,6 @@ public record AggregateMessage(
      * @throws MalformedPacketException if the bytes are not a valid message, or a number is out of range
      */
     public static AggregateMessage decode(ByteBuffer from) {
-        Fields f = Fields.reader(from);
-        AggregateMessage message = new AggregateMessage("", 0, false, 0, 0, Mass.NO_VALUE, 0, 0).visitFields(f);
-        f.check(!from.hasRemaining());
-        return message;
+        return new AggregateMessage("", 0, false, 0, 0, Mass.NO_VALUE, 0, 0).visitFields(Fields.reader(from));
     }
 }

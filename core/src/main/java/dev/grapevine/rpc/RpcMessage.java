@@ -72,7 +72,9 @@ public record RpcMessage(
         boolean reliable = f.flag(isReliable);
         long frameSequence = f.varint(sequence);
         long acked = f.varint(ack);
-        Body visitedBody = visitBody(f.typeTag(body, BODIES), f);
+        // An unknown body still has a sequence number, for which the later frames wait.
+        Body type = Fields.readKnown(() -> f.typeTag(body, BODIES));
+        Body visitedBody = type == null ? new Body.Empty() : visitBody(type, f);
         return f.isReading()
                 ? new RpcMessage(sender, senderSession, receiverSession, reliable, frameSequence, acked, visitedBody)
                 : this;
@@ -99,7 +101,9 @@ public record RpcMessage(
                         Headers.visitTrailing(headers, f));
             case Body.Response(long id, RpcStatus status, byte[] payload) ->
                 new Body.Response(
-                        f.varint(id), f.enumValue(status, WIRE_STATUSES), f.bytes(payload, MAX_PAYLOAD_BYTES));
+                        f.varint(id),
+                        f.enumValue(status, WIRE_STATUSES, RpcStatus.FAILED),
+                        f.bytes(payload, MAX_PAYLOAD_BYTES));
         };
     }
 

@@ -344,8 +344,9 @@ final class ProtocolDispatcher {
         if (runner == null) throw new IllegalArgumentException("unknown protocol: " + number);
         runner.onMessage(from, message, node);
         if (message instanceof DrainMessage) tick(topics, node); // which may have adopted something
-        if (message instanceof TreeBroadcast.Message relayed)
-            onMessage(relayed.number(), relayed.origin(), relayed.message(), node);
+        if (message instanceof TreeBroadcast.Message relayed
+                && relayed.message() instanceof TreeBroadcast.Received inner
+                && inner.known() != null) onMessage(relayed.number(), relayed.origin(), inner.known(), node);
     }
 
     /** Passes a command to its protocol. Returns false if there is none. */

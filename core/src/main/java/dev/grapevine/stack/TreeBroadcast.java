@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Broadcasts small messages of other protocols to all members; see {@link Protocol.Effect.Broadcast}. They travel down a
@@ -51,7 +52,11 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
             int id = first == number ? 0 : f.varint(0, 0, RelayAcks.MAX_ID);
             f.check(first == number || zones != 0 || id != 0);
             Subtree subtree = new Subtree(zones, f.i64(0));
-            return new Message(Wire.address(from), subtree, id, number, decoder.apply(number, from));
+            Address origin = Wire.address(from);
+            byte[] bytes = new byte[from.remaining()];
+            from.get(bytes);
+            Encodable known = Fields.readKnown(() -> decoder.apply(number, ByteBuffer.wrap(bytes)));
+            return new Message(origin, subtree, id, number, new Received(bytes, known));
         }
     }
 
@@ -76,6 +81,20 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
             f.i64(subtree.length());
             f.address(origin);
             message.visitFields(f);
+            return this;
+        }
+    }
+
+    /**
+     * A message that is forwarded as it came, with whatever a later release has added.
+     *
+     * @param known null if this release cannot read it
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared or changed
+    record Received(byte[] bytes, @Nullable Encodable known) implements Encodable {
+        @Override
+        public Received visitFields(Fields f) {
+            f.raw(bytes, bytes.length);
             return this;
         }
     }

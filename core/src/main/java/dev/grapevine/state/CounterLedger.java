@@ -32,7 +32,7 @@ final class CounterLedger {
         this(0, CounterTotals.NONE);
     }
 
-    CounterLedger(long watermark, CounterTotals sum) {
+    private CounterLedger(long watermark, CounterTotals sum) {
         this.watermark = watermark;
         this.sum = sum;
     }
@@ -111,6 +111,7 @@ final class CounterLedger {
         out.varint(watermark);
         sum.write(out);
         out.varint(folds);
+        out.varint(lines.size());
         lines.forEach((run, line) -> {
             out.varint(run);
             out.varint(line.timestamp - watermark);
@@ -119,11 +120,11 @@ final class CounterLedger {
         });
     }
 
-    /** @throws MalformedPacketException if the remaining bytes are not what {@link #write} wrote */
+    /** @throws MalformedPacketException if the bytes are not what {@link #write} wrote */
     static CounterLedger read(ByteBuffer from) {
         CounterLedger ledger = new CounterLedger(Wire.varint(from, CounterRun.MAX_TIMESTAMP), CounterTotals.read(from));
         ledger.folds = Wire.varint(from, MAX_FOLDS);
-        while (from.hasRemaining())
+        for (long count = Wire.varint(from, from.remaining()); count > 0; count--)
             ledger.lines.put(
                     Wire.varint(from, Long.MAX_VALUE),
                     new Line(

@@ -43,14 +43,10 @@ record CounterRun(
         return StateKey.shared(namespace, "\0" + Long.toString(timestamp, RADIX) + "." + Long.toString(id, RADIX));
     }
 
-    static boolean isLegacy(StateKey key) {
-        return !key.name().startsWith("\0");
-    }
-
     /** Decodes an entry; null if it has no value, or an invalid one from a peer. */
     static @Nullable CounterRun of(StateKey key, Entry entry) {
         int dot = key.name().indexOf('.');
-        if (isLegacy(key) || dot < 0 || entry.isTombstone()) return null;
+        if (!key.name().startsWith("\0") || dot < 0 || entry.isTombstone()) return null;
         try {
             long timestamp = Long.parseLong(key.name(), 1, dot, RADIX);
             long id = Long.parseLong(key.name(), dot + 1, key.name().length(), RADIX);

@@ -98,11 +98,7 @@ public final class CounterState {
         Map<StateKey, Entry> entries = entries(store, namespace);
         // Runs may have been folded and deleted after their base was visited, so all are read again.
         entries.putAll(entries(store, namespace));
-        LegacyCounters legacy = new LegacyCounters();
-        entries.forEach((key, entry) -> {
-            if (CounterRun.isLegacy(key)) legacy.add(key, entry);
-        });
-        long value = legacy.value();
+        long value = 0;
         for (CounterState view : of(entries)) {
             if (!view.isLive()) continue;
             value += view.ledger.value();

@@ -46,17 +46,16 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     }
 
     /** Visits the form on disk, which also says which values this node has seen expire. */
-    Entry visitStoredFields(Fields f, StateKey key, Sibling.ValueCodec values) {
-        return visitFields(f, key, context.visitFields(f), true, values);
+    Entry visitStoredFields(Fields f, StateKey key) {
+        return visitFields(f, key, context.visitFields(f), true);
     }
 
     /** Visits the siblings of an entry with this version vector. */
     Entry visitFields(Fields f, StateKey key, VersionVector vector) {
-        return visitFields(f, key, vector, false, Value::visitFields);
+        return visitFields(f, key, vector, false);
     }
 
-    private Entry visitFields(
-            Fields f, StateKey key, VersionVector vector, boolean isStored, Sibling.ValueCodec values) {
+    private Entry visitFields(Fields f, StateKey key, VersionVector vector, boolean isStored) {
         // Node state has exactly one origin, its owner's. A shared entry has only shared origins.
         for (int i = 0; i < vector.size() && f.isReading(); i++)
             f.check(vector.origin(i).node().equals(key.owner()) && (key.isShared() || vector.size() == 1));
@@ -65,7 +64,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
                 Integer.MAX_VALUE,
                 4,
                 Sibling.PROTOTYPE,
-                (sibling, fields) -> sibling.visitFields(f, key, vector, isStored, values));
+                (sibling, fields) -> sibling.visitFields(f, key, vector, isStored));
         if (!f.isReading()) return this;
         for (int i = 1; i < visited.size(); i++) f.check(visited.get(i - 1).compareTo(visited.get(i)) < 0);
         return new Entry(vector, List.copyOf(visited));

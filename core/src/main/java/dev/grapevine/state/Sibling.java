@@ -24,19 +24,13 @@ public record Sibling(Origin origin, long version, long timestamp, Value value, 
     private static final int HAS_DEADLINE = 4; // added to one of the above
     private static final int EXPIRED = 8; // likewise, but only on disk
 
-    /** Visits a value; {@link Value#visitFields}, except in {@link LegacyValues}. */
-    @FunctionalInterface
-    interface ValueCodec {
-        Value visit(Value value, Fields f);
-    }
-
     /** Creates a sibling that never expires. */
     public Sibling(Origin origin, long version, long timestamp, Value value) {
         this(origin, version, timestamp, value, 0, false);
     }
 
     /** Visits a sibling of the entry with this key and version vector; {@code isStored} for the form on disk. */
-    Sibling visitFields(Fields f, StateKey key, VersionVector vector, boolean isStored, ValueCodec values) {
+    Sibling visitFields(Fields f, StateKey key, VersionVector vector, boolean isStored) {
         Origin writer = origin.visitFields(f);
         long number = f.varint(version, 1, Origin.MAX_VERSION);
         int ownKind = value.isDelete() ? DELETE : timestamp == 0 ? PLAIN : TIMESTAMPED;
@@ -47,7 +41,7 @@ public record Sibling(Origin origin, long version, long timestamp, Value value, 
         f.check(kind <= DELETE);
         long time = kind == PLAIN ? 0 : f.i64(timestamp);
         long deadline = flags < HAS_DEADLINE ? 0 : f.varint(deadlineMillis, 1, MAX_DEADLINE_MILLIS);
-        Value visited = kind == DELETE ? Value.DELETED : values.visit(value, f);
+        Value visited = kind == DELETE ? Value.DELETED : value.visitFields(f);
         if (!f.isReading()) return this;
         // A delete is a value only in LWW maps, and in node state that has expired.
         boolean mayBeDelete = Namespaces.isLww(key) || !key.isShared() && deadline != 0;

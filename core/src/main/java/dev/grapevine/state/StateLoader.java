@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -20,8 +19,7 @@ import java.util.TreeMap;
 final class StateLoader {
     private final List<KeyedEntry> entries = new ArrayList<>();
     private final Map<StateKey, Sibling> nodeState = new LinkedHashMap<>();
-    final LegacyValues legacy = new LegacyValues();
-    private final List<StorageRecord> undecoded = new ArrayList<>();
+    private final List<StorageRecord> deletions = new ArrayList<>();
     private final Map<Origin, long[]> progress = new LinkedHashMap<>();
     private final String self;
     private KeyedEntry previous = new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT);
@@ -44,8 +42,7 @@ final class StateLoader {
         try {
             if (value != null) add(record.key(), value);
         } catch (MalformedPacketException | IllegalArgumentException e) {
-            if (record.key()[0] == StorageCodec.ENTRY) undecoded.add(record);
-            else intact = false;
+            intact = false;
         }
     }
 
@@ -60,13 +57,12 @@ final class StateLoader {
                 nodeState.put(
                         StateKey.nodeState(self, StorageCodec.nodeStateName(key)),
                         StorageCodec.nodeState(key[0], value));
-            case StorageCodec.CONTENT -> legacy.addContent(key, value);
             case StorageCodec.PROGRESS -> progress.put(StorageCodec.origin(key), StorageCodec.progress(value));
             case StorageCodec.RETIRED_ORIGINS ->
                 retired = RetiredOrigins.NONE.visitFields(Fields.reader(ByteBuffer.wrap(value)));
             case StorageCodec.COLLECTED_DELETES ->
                 deletes = CollectedDeletes.visitFields(deletes, Fields.reader(ByteBuffer.wrap(value)));
-            default -> intact = false;
+            default -> deletions.add(new StorageRecord(key, null));
         }
     }
 
@@ -78,18 +74,18 @@ final class StateLoader {
         return intact;
     }
 
+    /** Returns deletes for the records of a later release, which would find them stale after the next upgrade. */
+    List<StorageRecord> deletions() {
+        return deletions;
+    }
+
     Set<Origin> origins() {
         return progress.keySet();
     }
 
     /** Returns the shared entries. */
     Snapshot snapshot() {
-        for (StorageRecord record : undecoded) {
-            KeyedEntry converted = legacy.convert(record.key(), Objects.requireNonNull(record.value()));
-            if (converted == null) intact = false;
-            else entries.add(converted);
-        }
-        undecoded.clear();
+
         return new Snapshot(entries, vector(0), vector(1));
     }
 

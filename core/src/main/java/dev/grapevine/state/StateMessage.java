@@ -341,14 +341,11 @@ public sealed interface StateMessage extends Encodable {
     }
 
     /**
-     * Decodes a message that fills the rest of {@code from}.
+     * Reads one message.
      *
      * @throws MalformedPacketException if the bytes are not a valid message or exceed a limit
      */
     static StateMessage decode(ByteBuffer from) {
-        Fields f = Fields.reader(from);
-        StateMessage message = Examples.ALL.getFirst().visitFields(f);
-        f.check(!from.hasRemaining());
-        return message;
+        return Examples.ALL.getFirst().visitFields(Fields.reader(from));
     }
 }

@@ -79,8 +79,7 @@ final class StatePersister {
     /** Records what was loaded from disk, so that it is not written again. */
     void onRestored(StateLoader loader) {
         if (loader.isIntact()) storedPosition = store.logs.position();
-        pending.addAll(loader.legacy.deletions());
-        changed.addAll(loader.legacy.convertedKeys());
+        pending.addAll(loader.deletions());
         for (Origin origin : loader.origins()) {
             OriginLog log = store.logs.of(origin);
             if (loader.isIntact()) stored.put(origin, Stored.of(log));

@@ -16,18 +16,18 @@ import java.util.function.Consumer;
  *     common case of one write has a compact form: a zero, the 8-byte origin, version, timestamp and value.
  * <li>{@code f}: a key of this node's node state, followed by its name in UTF-8. The value is stored as is.
  * <li>{@code t}: the same for a value with a deadline, whose 8 bytes precede it. A name has one of the two records.
- * <li>{@code c}: only read; see {@link LegacyValues}.
  * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has three numbers: updates
- *     are complete up to the first, and tombstones were collected up to the second. The third, which 0.1.0
- *     lacks, is when the process started.
+ *     are complete up to the first, and tombstones were collected up to the second. The third
+ *     is when the process started.
  * <li>{@code r} and {@code d}: {@link RetiredOrigins} and {@link CollectedDeletes}, in wire format.
  * </ul>
+ *
+ * <p>A later release may add types, and append fields to the values that do not end with the application's bytes.
  */
 final class StorageCodec {
     static final byte ENTRY = 'e';
     static final byte NODE_STATE = 'f';
     static final byte EXPIRING_NODE_STATE = 't';
-    static final byte CONTENT = 'c';
     static final byte PROGRESS = 'p';
     static final byte RETIRED_ORIGINS = 'r';
     static final byte COLLECTED_DELETES = 'd';
@@ -97,7 +97,7 @@ final class StorageCodec {
         return new long[] {
             in.varint(0L, 0, Origin.MAX_VERSION),
             in.varint(0L, 0, Origin.MAX_VERSION),
-            in.hasMore(false) ? in.varint(0L, 0, Origin.MAX_GENERATION) : 0
+            in.varint(0L, 0, Origin.MAX_GENERATION)
         };
     }
 
@@ -112,7 +112,7 @@ final class StorageCodec {
         Sibling single = item.entry().singleWrite();
         if (single != null && !single.value().isDelete()) return singleWrite(single);
         Fields out = Fields.growingWriter();
-        item.entry().visitStoredFields(out, item.key(), Value::visitFields);
+        item.entry().visitStoredFields(out, item.key());
         return out.toByteArray();
     }
 
@@ -123,20 +123,14 @@ final class StorageCodec {
      * @throws MalformedPacketException if the bytes are corrupt
      */
     static KeyedEntry entry(byte[] key, byte[] value, KeyedEntry previous) {
-        return entry(key, value, previous, Value::visitFields);
-    }
 
-    static KeyedEntry entry(byte[] key, byte[] value, KeyedEntry previous, Sibling.ValueCodec values) {
         StateKey name = decodeKey(key, previous.key().namespace());
         if (value.length > 0 && value[0] == 0) {
             Entry single =
                     Entry.ofSingleWrite(singleWrite(value, previous.entry().context()));
             return new KeyedEntry(name, single);
         }
-        ByteBuffer from = ByteBuffer.wrap(value);
-        Entry entry = previous.entry().visitStoredFields(Fields.reader(from), name, values);
-        if (from.hasRemaining()) throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
-        return new KeyedEntry(name, entry);
+        return new KeyedEntry(name, previous.entry().visitStoredFields(Fields.reader(ByteBuffer.wrap(value)), name));
     }
 
     private static byte[] singleWrite(Sibling single) {

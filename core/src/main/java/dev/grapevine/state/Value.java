@@ -10,8 +10,6 @@ public final class Value implements Recordable {
     /** Maximum size in bytes of a value that is written. */
     public static final int MAX_BYTES = 4 << 20;
 
-    private static final int MAX_DECODED_BYTES = 16 << 20; // a data directory of 0.1.0 may hold such values
-
     /** A delete in an LWW map, where it needs a timestamp to win against older writes ({@link LwwTombstones}). */
     static final Value DELETED = new Value(new byte[0], true);
 
@@ -39,7 +37,7 @@ public final class Value implements Recordable {
     }
 
     Value visitFields(Fields f) {
-        byte[] visited = f.bytes(bytes, MAX_DECODED_BYTES);
+        byte[] visited = f.bytes(bytes, MAX_BYTES);
         return f.isReading() ? of(visited) : this;
     }
 

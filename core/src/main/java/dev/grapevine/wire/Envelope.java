@@ -404,7 +404,6 @@ public final class Envelope {
     /** Checks and skips what {@link #writeHelloHeader} writes. */
     public void readHelloHeader(ByteBuffer hello) {
         checkHeader(hello);
-        // 0.1.0 did not set the handshake flag, and did not authenticate its hellos.
         if (hello.get(hello.position()) != helloFlags())
             throw new MalformedPacketException(Reason.UNKNOWN_VERSION, hello.position());
         hello.position(hello.position() + HELLO_HEADER_BYTES);

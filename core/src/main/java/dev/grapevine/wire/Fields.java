@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.BinaryOperator;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -152,9 +153,30 @@ public abstract sealed class Fields {
         return u8(value ? 1 : 0, 0, 1) == 1;
     }
 
-    /** Visits an enum constant as its ordinal in one byte. */
+    /** Visits an enum constant as its ordinal in one byte. An unknown one makes the message {@linkplain #readKnown unknown}. */
     public <E extends Enum<E>> E enumValue(E value, List<E> all) {
-        return all.get(u8(value.ordinal(), 0, all.size() - 1));
+        return known(u8(value.ordinal()), all);
+    }
+
+    /** Visits an enum constant, and reads those of a later release as {@code fallback}. */
+    public <E extends Enum<E>> E enumValue(E value, List<E> all, E fallback) {
+        int ordinal = u8(value.ordinal());
+        return ordinal < all.size() ? all.get(ordinal) : fallback;
+    }
+
+    private <T> T known(int index, List<T> all) {
+        if (index >= all.size()) throw malformed(Reason.UNKNOWN_VERSION);
+        return all.get(index);
+    }
+
+    /** Decodes a message; returns null if it has a type tag or an enum constant of a later release. */
+    public static <T> @Nullable T readKnown(Supplier<@Nullable T> decoder) {
+        try {
+            return decoder.get();
+        } catch (MalformedPacketException e) {
+            if (e.reason() != Reason.UNKNOWN_VERSION) throw e;
+            return null;
+        }
     }
 
     /** Visits two bytes. */
@@ -362,7 +384,7 @@ public abstract sealed class Fields {
      * when reading, the matching prototype. The caller then visits its fields.
      */
     public <T> T typeTag(T value, List<? extends T> prototypes) {
-        if (isReading()) return prototypes.get(u8(1, 1, prototypes.size()) - 1);
+        if (isReading()) return known(u8(1, 1, 255) - 1, prototypes);
         u8(typeTagOf(value, prototypes));
         return value;
     }

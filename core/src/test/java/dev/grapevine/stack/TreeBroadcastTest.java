@@ -105,4 +105,27 @@ class TreeBroadcastTest {
         net.run(1_000_000_000L);
         assertThat(net.messages()).isGreaterThan(40 * 50);
     }
+
+    @Test
+    void whatALaterReleaseAddsReachesEveryMember() {
+        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
+                body -> TreeBroadcast.Packet.decode(body, (number, inner) -> SyncMessage.decode(inner)),
+                (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
+                7);
+        net.add(50);
+        net.run(1_000_000_000L);
+        List<Integer> sizes = new ArrayList<>();
+        net.observe(new ProtocolNet.Observer<>() {
+            @Override
+            public void sent(int from, int to, TreeBroadcast.Packet message, int sizeBytes) {
+                sizes.add(((TreeBroadcast.Message) message).message().sizeBytes());
+            }
+        });
+        int withNewField = 0x0100_7777;
+        int ofNewType = 0x7777_7777;
+        for (int message : List.of(withNewField, ofNewType))
+            net.submit(0, new TreeBroadcast.Broadcast(33, new IntMessage(message)));
+        net.run(1_000_000_000L);
+        assertThat(sizes).hasSize(2 * 49).containsOnly(Integer.BYTES);
+    }
 }

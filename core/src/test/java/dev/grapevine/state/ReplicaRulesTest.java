@@ -7,7 +7,6 @@ import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -15,22 +14,6 @@ import org.junit.jupiter.api.Test;
 @Tag("mutation")
 class ReplicaRulesTest {
     private static final Origin WRITER = new Origin("a", 1, true);
-
-    @Test
-    void aCounterOfAnOldDataDirectoryCountsEachRunOnce() {
-        StateStore store = new StateStore();
-        Map.of(
-                        "a",
-                        new byte[] {2, 10, 1},
-                        "a\0" + 2,
-                        new byte[] {0, 0, 0, 2, 4, 0},
-                        "a\0" + 3,
-                        new byte[] {0, 0, 0, 3, 20, 0},
-                        "b\0" + 1,
-                        new byte[] {0, 0, 0, 1, 100, 0})
-                .forEach((name, value) -> store.put(WRITER, StateKey.shared("chits", name), null, Value.of(value), 0));
-        assertThat(CounterState.value(store, "hits")).isEqualTo(9 + 20 + 100);
-    }
 
     @Test
     void aRangeAheadOfAGapCountsLaterOnlyIfItIsSelfContained() {
@@ -80,9 +63,8 @@ class ReplicaRulesTest {
         StateKey key = StateKey.shared("m", "k");
         VersionVector vector = VersionVector.of(sibling.origin(), sibling.version());
         Fields out = Fields.growingWriter();
-        sibling.visitFields(out, key, vector, isStored, Value::visitFields);
-        return Sibling.PROTOTYPE.visitFields(
-                Fields.reader(ByteBuffer.wrap(out.toByteArray())), key, vector, isStored, Value::visitFields);
+        sibling.visitFields(out, key, vector, isStored);
+        return Sibling.PROTOTYPE.visitFields(Fields.reader(ByteBuffer.wrap(out.toByteArray())), key, vector, isStored);
     }
 
     @Test

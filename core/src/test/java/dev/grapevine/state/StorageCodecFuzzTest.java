@@ -20,7 +20,6 @@ class StorageCodecFuzzTest {
                     StorageCodec.nodeStateName(key);
                     StorageCodec.nodeState(key[0], value);
                 }
-                case StorageCodec.CONTENT -> new LegacyValues().convert(key, value);
                 default -> {
                     StorageCodec.origin(key);
                     StorageCodec.progress(value);

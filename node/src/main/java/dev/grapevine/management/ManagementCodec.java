@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 /**
  * The wire format of requests and responses. A request is the simple name of its record, then the record; a response is a status,
  * then a record or a message. A record is its length, then its components in order, so a reader skips those that a later release
- * appends. The expected type drives decoding: the input only chooses among the records of a sealed interface.
+ * appends; those that an earlier one lacks are zero or empty, except that an enum must be there.
+ * The expected type drives decoding: the input only chooses among the records of a sealed interface.
  */
 public final class ManagementCodec {
 
@@ -162,7 +163,7 @@ public final class ManagementCodec {
         if (plain == int.class) return (int) fields.signed(0);
         if (plain == long.class || plain == Long.class) return fields.signed(0);
         if (plain.isEnum()) {
-            String name = Wire.string(in, MAX_NAME_BYTES);
+            String name = fields.string("", 1, MAX_NAME_BYTES);
             return Stream.of(plain.getEnumConstants())
                     .filter(constant -> constant.toString().equals(name))
                     .findFirst()
@@ -184,13 +185,20 @@ public final class ManagementCodec {
 
     private static Object readRecord(Layout layout, ByteBuffer in) {
         Object[] components = layout.accessors().stream()
-                .map(accessor -> read(accessor.getGenericReturnType(), in))
+                .map(accessor -> in.hasRemaining()
+                        ? read(accessor.getGenericReturnType(), in)
+                        : absent(accessor.getGenericReturnType()))
                 .toArray();
         try {
             return layout.constructor().newInstance(components);
         } catch (ReflectiveOperationException rejectedByConstructor) {
             throw Fields.reader(in).malformed(MalformedPacketException.Reason.BAD_VALUE);
         }
+    }
+
+    /** Returns the value of a component that an earlier release lacks: what zeros decode to. */
+    private static Object absent(Type type) {
+        return read(type, ByteBuffer.allocate(Long.BYTES));
     }
 
     private record Layout(Constructor<?> constructor, List<Method> accessors) {}

@@ -30,6 +30,11 @@ final class DirectoryDisk implements Disk {
     DirectoryDisk(Path directory) throws IOException {
         this.directory = directory;
         this.files = directory.resolve("entries");
+        Path log = files.resolve(MapLog.LOG);
+        if (Files.isRegularFile(log))
+            try (ReadableByteChannel file = Files.newByteChannel(log)) {
+                LogReader.checkVersion(file); // before the lock, which writes to the directory
+            }
         this.lock = DirectoryLock.acquire(directory);
         try {
             createPrivate(files);

@@ -55,8 +55,7 @@ final class LogReader {
      */
     static @Nullable Long id(ReadableByteChannel file, long from, @Nullable Long except) throws IOException {
         LogReader in = new LogReader(file);
-        if (in.has(RecordCodec.FILE_HEADER_BYTES) && RecordCodec.isOtherVersion(in.window, in.window.position()))
-            throw new IOException("the log was written by another version of Grapevine and was left unchanged");
+        in.checkVersion();
         while (in.offset < from && in.has(1)) in.skip((int) Math.min(from - in.offset, in.window.remaining()));
         for (; in.has(RecordCodec.FILE_HEADER_BYTES); in.skip(in.isZero() ? 8 : 1)) {
             int header = in.window.position();
@@ -65,6 +64,17 @@ final class LogReader {
             if (except == null || id != except) return id;
         }
         return null;
+    }
+
+    /** @throws IOException if the file has an unsupported format version */
+    static void checkVersion(ReadableByteChannel file) throws IOException {
+        new LogReader(file).checkVersion();
+    }
+
+    private void checkVersion() throws IOException {
+        if (has(RecordCodec.FILE_HEADER_BYTES) && RecordCodec.isOtherVersion(window, window.position()))
+            throw new IOException(
+                    "the data directory has the format of another version of Grapevine and was left unchanged, so run that version or use an empty directory");
     }
 
     static Extent read(ReadableByteChannel file, long id, Sink sink) throws IOException {

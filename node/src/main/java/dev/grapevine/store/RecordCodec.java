@@ -35,7 +35,7 @@ final class RecordCodec {
     /** Flag: everything before this record was fsynced. */
     static final byte SYNCED = 32;
 
-    private static final long MAGIC = 0x4756_5354_4F52_4531L; // GVSTORE1
+    private static final long MAGIC = 0x4756_5354_4F52_4532L; // GVSTORE2
 
     private final long id;
     private final CRC32C crc = new CRC32C();

@@ -248,7 +248,7 @@ public class MapLogTest {
         log.open(new LinkedHashMap<>());
         compact(log, Map.of(key(1), new byte[10]));
         byte[] newer = disk.bytes(MapLog.LOG).clone();
-        newer[7] = '2';
+        newer[7] = '4';
         disk.put(MapLog.LOG, newer.clone());
         assertThatThrownBy(() -> new MapLog(disk, 1 << 20).open(new LinkedHashMap<>()))
                 .hasMessageContaining("another version");

@@ -2,6 +2,7 @@ package dev.grapevine.coordination.engine;
 
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /** A batch of messages on a {@link Channel}, as the request or the response of an RPC. */
@@ -32,7 +33,18 @@ public final class Frame implements Encodable {
                 f.list(messages, MAX_MESSAGES, 1, Message.PROTOTYPES.getFirst(), Frame::visit));
     }
 
+    /** Visits a message after its length, so that a reader can skip what a later release adds. */
     private static Message visit(Message message, Fields f) {
+        if (!f.isReading()) {
+            f.varint(1 + message.sizeBytes());
+            return visitTagged(message, f);
+        }
+        Fields in = Fields.reader(ByteBuffer.wrap(f.bytes(new byte[0], Integer.MAX_VALUE)));
+        Message known = Fields.readKnown(() -> visitTagged(message, in));
+        return known == null ? new Message.Unknown() : known;
+    }
+
+    private static Message visitTagged(Message message, Fields f) {
         return f.typeTag(message, Message.PROTOTYPES).visitFields(f);
     }
 }

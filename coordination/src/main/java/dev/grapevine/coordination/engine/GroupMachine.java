@@ -148,6 +148,7 @@ public final class GroupMachine {
             case Message.Copy copy -> registers.merge(copy.register());
             case Message.Read read -> registers.onRead(from, read);
             case Message.ReadDone done -> registers.onReadDone(from, done);
+            case Message.Unknown unknown -> {}
             case Message.Sync sync -> group.send(from, new Message.Synced());
             case Message.Synced synced -> {
                 if (group.barrier.onSynced(from)) onBarrier();

@@ -62,7 +62,7 @@ public record JobRecord(
                     f.varint(token),
                     millis(started, f),
                     millis(durationMillis, f),
-                    f.enumValue(outcome, List.of(Outcome.values())),
+                    f.enumValue(outcome, List.of(Outcome.values()), Outcome.FAILED),
                     f.string(error, 0, 4 * MAX_TEXT));
         }
     }

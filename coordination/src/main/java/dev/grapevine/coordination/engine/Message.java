@@ -28,13 +28,22 @@ sealed interface Message extends Encodable {
             new Copy(Register.absent("")),
             new Read(0, List.of(), List.of(), 0),
             new ReadDone(0, new BitSet(), Clocks.NONE),
-            new HandedOver(new BitSet()));
+            new HandedOver(new BitSet()),
+            new Unknown());
 
     @Override
     Message visitFields(Fields f);
 
     static String key(String key, Fields f) {
         return f.string(key, 1, MAX_KEY_BYTES);
+    }
+
+    /** Stands for a message of a later release, which has a sequence number like any other. */
+    record Unknown() implements Message {
+        @Override
+        public Unknown visitFields(Fields f) {
+            return this;
+        }
     }
 
     /** Asks for {@link Synced}. */

@@ -5,6 +5,7 @@ import dev.grapevine.transport.engine.TransportMessage.Forwarded;
 import dev.grapevine.transport.engine.TransportMessage.Sender;
 import dev.grapevine.transport.engine.TransportMessage.StreamAck;
 import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import dev.grapevine.wire.NamesSender;
@@ -151,9 +152,9 @@ final class Inbox {
         List<TypedMessage> messages = new ArrayList<>(4);
         try {
             TypedMessage.forEach(body, (fields, type) -> {
-                Encodable message = type == TransportMessage.TYPE
+                Encodable message = Fields.readKnown(() -> type == TransportMessage.TYPE
                         ? TransportMessage.decode(fields)
-                        : context.host.decode(type, fields);
+                        : context.host.decode(type, fields));
                 if (message == null) return; // unknown type from a newer version
                 if (messages.size() >= MAX_MESSAGES_PER_PACKET)
                     throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());

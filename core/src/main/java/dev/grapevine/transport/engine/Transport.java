@@ -548,8 +548,8 @@ public final class Transport {
         if (context.envelope.hasHandshake(packet)) consumer.accept(Handshake.decode(body, false));
         TypedMessage.forEach(
                 body,
-                (fields, type) -> consumer.accept(
-                        type == MESSAGE_TYPE ? TransportMessage.decode(fields) : decoder.apply(type, fields)));
+                (fields, type) -> consumer.accept(Fields.readKnown(
+                        () -> type == MESSAGE_TYPE ? TransportMessage.decode(fields) : decoder.apply(type, fields))));
         return true;
     }
 

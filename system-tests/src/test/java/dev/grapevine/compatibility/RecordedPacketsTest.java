@@ -56,7 +56,7 @@ class RecordedPacketsTest {
 
     @Test
     void thePacketsOfTheUnpublishedSnapshotAreRefusedByTheirVersion() throws IOException {
-        assertThat(Files.readAllLines(Path.of("src/test/resources/snapshot-packets.txt")))
+        assertThat(Files.readAllLines(Releases.REFUSED.resolve("packets.txt")))
                 .isNotEmpty()
                 .allSatisfy(line -> assertThatThrownBy(
                                 () -> RecordedPacket.parse(line).body())
