@@ -62,51 +62,51 @@
     <jacoco.skip>true</jacoco.skip> <!-- see the profile "coverage" -->
     <jacoco.agent/> <!-- set by JaCoCo -->
     <test.argLine>-XX:+UseSerialGC ${test.jit} ${test.options} @{jacoco.agent}</test.argLine>
-    <jspecify.version>1.0.0</jspecify.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <jspecify.version>1.0.1</jspecify.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <junit.version>6.1.3</junit.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <micrometer-tracing.version>1.8.0</micrometer-tracing.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <spring-cloud.version>5.1.0</spring-cloud.version> <!-- of Spring Cloud Commons -->
-    <shedlock.version>7.9.0</shedlock.version>
-    <spring-integration.version>7.2.0</spring-integration.version> <!-- Spring Boot's -->
-    <assertj.version>3.27.6</assertj.version>
-    <commonmark.version>0.29.0</commonmark.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <micrometer-tracing.version>1.8.1</micrometer-tracing.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-cloud.version>5.1.1</spring-cloud.version> <!-- of Spring Cloud Commons -->
+    <shedlock.version>7.10.1</shedlock.version>
+    <spring-integration.version>7.2.1</spring-integration.version> <!-- Spring Boot's -->
+    <assertj.version>3.27.7</assertj.version>
+    <commonmark.version>0.33.0</commonmark.version>
     <picocli.version>4.7.7</picocli.version>
-    <pgjdbc.version>42.7.14</pgjdbc.version>
-    <h2.version>2.5.252</h2.version>
+    <pgjdbc.version>42.7.15</pgjdbc.version>
+    <h2.version>2.6.260</h2.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
-    <jackson.version>3.2.4</jackson.version>
-    <jackson2.version>2.22.3</jackson2.version>
+    <jackson.version>3.3.1</jackson.version>
+    <jackson2.version>2.23.1</jackson2.version>
     <!-- grapevine-jackson is also tested with the Jackson of Quarkus 3.33, and with the oldest that it supports. -->
     <jackson-quarkus.version>2.21.2</jackson-quarkus.version>
     <jackson-quarkus-annotations.version>2.21</jackson-quarkus-annotations.version>
     <jackson-oldest.version>2.16.2</jackson-oldest.version>
-    <kotlin.version>2.2.0</kotlin.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cron-utils.version>9.2.1</cron-utils.version>
-    <guava.version>33.7.2-jre</guava.version>
+    <guava.version>33.8.0-jre</guava.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <re2j.version>1.9</re2j.version>
-    <lz4.version>1.14.1</lz4.version>
+    <lz4.version>1.16.0</lz4.version>
     <config.version>1.4.10</config.version>
     <fastcsv.version>4.4.0</fastcsv.version>
     <spark.version>4.3.0</spark.version>
     <uplot.version>1.6.30</uplot.version>
     <xchart.version>4.0.3</xchart.version>
-    <preact.version>10.26.4</preact.version>
+    <preact.version>10.28.0</preact.version>
     <progressbar.version>0.10.2</progressbar.version>
-    <archunit.version>1.4.2</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <jedis.version>8.0.2</jedis.version>
-    <lettuce.version>7.8.0.RELEASE</lettuce.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <jib.version>3.5.2</jib.version>
     <japicmp.version>0.26.1</japicmp.version> <!-- 0.27.0 has no executable jar -->
     <jmh.version>1.37</jmh.version>
-    <error-prone.version>2.52.0</error-prone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.101.0</palantir-java-format.version>
     <!-- Programs from conda-forge that tests run against: scripts/conda-program -->
     <actionlint.version>1.7.12</actionlint.version>
@@ -114,16 +114,19 @@
     <consul.version>1.7.3</consul.version>
     <coredns.version>1.8.4</coredns.version>
     <etcd.version>3.4.16</etcd.version>
+    <gradle.version>9.3.1</gradle.version>
     <kubernetes-helm.version>4.2.0</kubernetes-helm.version>
     <kubernetes-server.version>1.34.3</kubernetes-server.version>
     <postgresql.version>18.6</postgresql.version>
     <nomad.version>1.11.3</nomad.version>
+    <openjdk-21.version>21.0.10</openjdk-21.version>
+    <openjdk-25.version>25.0.2</openjdk-25.version>
     <traefik.version>3.7.1</traefik.version>
     <valkey-server.version>9.1.0</valkey-server.version>
     <javalin.version>7.3.0</javalin.version>
     <jetty.version>12.1.15</jetty.version> <!-- Javalin's -->
-    <grpc.version>1.85.1</grpc.version>
-    <awaitility.version>4.4.0</awaitility.version>
+    <grpc.version>1.86.0</grpc.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <playwright.version>1.64.0</playwright.version>
     <surefire.version>3.6.1</surefire.version>
     <jacoco.version>0.8.16</jacoco.version>
@@ -202,9 +205,10 @@
   </dependencies>
 
   <build>
+    <!-- The latest Surefire, Enforcer, Exec and License plugins need Maven 3.9, which Debian 12 lacks. -->
     <pluginManagement>
       <plugins>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.15.0</version></plugin> <!-- 3.16.0 warns about modules that have only tests -->
         <plugin>
           <!-- *Test: deterministic, needs only a JDK. A failure is a bug, so there are no reruns. -->
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>${surefire.version}</version>
@@ -231,13 +235,15 @@
           </configuration>
         </plugin>
         <plugin><groupId>org.jacoco</groupId><artifactId>jacoco-maven-plugin</artifactId><version>${jacoco.version}</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.1</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>license-maven-plugin</artifactId><version>2.7.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>license-maven-plugin</artifactId><version>2.7.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.6.3</version></plugin>
       </plugins>
     </pluginManagement>
@@ -286,7 +292,7 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.9.0</version>
+        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
         <configuration>
           <java>
             <palantirJavaFormat><version>${palantir-java-format.version}</version><formatJavadoc>false</formatJavadoc></palantirJavaFormat>
@@ -382,13 +388,25 @@
       </build>
     </profile>
     <profile>
-      <!-- Adds the jars of sources and javadoc: scripts/maven -Prelease package -->
+      <!-- Adds the licence, and the jars of sources and Javadoc: scripts/maven -Prelease package -->
       <id>release</id>
       <properties><test-jar.phase>none</test-jar.phase></properties> <!-- test harnesses are not published -->
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-source-plugin</artifactId><version>3.3.1</version>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>licence</id><phase>prepare-package</phase><goals><goal>copy-resources</goal></goals>
+                <configuration>
+                  <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
+                  <resources><resource><directory>${maven.multiModuleProjectDirectory}</directory><includes><include>LICENSE</include></includes></resource></resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-source-plugin</artifactId><version>3.4.0</version>
             <executions><execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution></executions>
           </plugin>
           <plugin>
@@ -406,19 +424,31 @@
       </build>
     </profile>
     <profile>
-      <!-- Signatures, checksums, an SBOM, and the upload to Maven Central: CONTRIBUTING.md -->
+      <!-- Adds an SBOM and signatures: scripts/release -->
       <id>publish</id>
       <build>
         <plugins>
           <plugin>
             <groupId>org.cyclonedx</groupId><artifactId>cyclonedx-maven-plugin</artifactId><version>2.9.3</version>
-            <configuration><outputFormat>json</outputFormat><skipNotDeployed>false</skipNotDeployed></configuration>
+            <configuration>
+              <outputFormat>json</outputFormat>
+              <includeProvidedScope>false</includeProvidedScope>
+              <skipNotDeployed>false</skipNotDeployed> <!-- the CLI's is that of the archive -->
+            </configuration>
             <executions><execution><id>sbom</id><phase>package</phase><goals><goal>makeBom</goal></goals></execution></executions>
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId><artifactId>maven-gpg-plugin</artifactId><version>3.2.8</version>
             <executions><execution><id>sign</id><phase>verify</phase><goals><goal>sign</goal></goals></execution></executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Makes "deploy" upload to Maven Central: CONTRIBUTING.md -->
+      <id>central</id>
+      <build>
+        <plugins>
           <plugin>
             <groupId>org.sonatype.central</groupId><artifactId>central-publishing-maven-plugin</artifactId><version>0.12.0</version>
             <extensions>true</extensions>

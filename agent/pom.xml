@@ -6,7 +6,7 @@
   <name>Grapevine agent</name>
   <description>The daemon with Consul's HTTP API, DNS, metrics and a dashboard.</description>
   <!-- HttpCheck sets the first property itself, but too late if another test has already used java.net.http. -->
-  <properties><test.options>-Djdk.httpclient.allowRestrictedHeaders=host,connection</test.options></properties>
+  <properties><maven.deploy.skip>true</maven.deploy.skip><maven.javadoc.skip>true</maven.javadoc.skip><test.options>-Djdk.httpclient.allowRestrictedHeaders=host,connection</test.options></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

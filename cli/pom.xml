@@ -5,7 +5,7 @@
   <artifactId>grapevine-cli</artifactId>
   <name>Grapevine CLI</name>
   <description>The grapevine command, its archive and its image.</description>
-  <properties><test.options>@${project.basedir}/src/dist/conf/spark.options</test.options></properties>
+  <properties><maven.deploy.skip>true</maven.deploy.skip><maven.javadoc.skip>true</maven.javadoc.skip><test.options>@${project.basedir}/src/dist/conf/spark.options</test.options></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - id: list
-        run: echo "names=$(scripts/long-runs --list | grep -E '^nightly-|^seeds$' | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(scripts/long-runs --list | grep -E '^nightly-|^(seeds|upgrade|release)$' | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
 
   run:
     needs: parts
@@ -33,7 +33,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
-      - if: matrix.part == 'seeds'
+      - if: matrix.part == 'seeds' || matrix.part == 'release'
         uses: mamba-org/setup-micromamba@v2
       - run: scripts/long-runs ${{ matrix.part }}
       - if: failure() || cancelled()

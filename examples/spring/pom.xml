@@ -9,7 +9,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
-    <jackson.version>3.1.8</jackson.version> <!-- Spring Boot's -->
+    <jackson.version>3.1.9</jackson.version> <!-- Spring Boot's -->
   </properties>
   <dependencyManagement>
     <dependencies>

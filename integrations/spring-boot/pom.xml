@@ -6,7 +6,7 @@
   <name>Grapevine Spring Boot starter</name>
   <description>A node as a bean of a Spring Boot application, with health, readiness, an endpoint and metrics.</description>
   <properties>
-    <jackson.version>3.1.8</jackson.version> <!-- Spring Boot's -->
+    <jackson.version>3.1.9</jackson.version> <!-- Spring Boot's -->
   </properties>
   <dependencyManagement>
     <dependencies>

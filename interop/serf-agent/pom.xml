@@ -5,6 +5,7 @@
   <artifactId>grapevine-serf-agent</artifactId>
   <name>Grapevine Serf agent</name>
   <description>A drop-in replacement for the serf daemon and its client.</description>
+  <properties><maven.deploy.skip>true</maven.deploy.skip><maven.javadoc.skip>true</maven.javadoc.skip></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

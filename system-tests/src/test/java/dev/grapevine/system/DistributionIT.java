@@ -101,7 +101,7 @@ class DistributionIT {
     void everyLibraryComesWithItsLicence() throws IOException {
         Path licenses = home.resolve("licenses");
         String notices = "";
-        for (String name : List.of("MIT.txt", "BSD-3-Clause.txt", "EPL-2.0.txt"))
+        for (String name : List.of("MIT.txt", "BSD-2-Clause.txt", "BSD-3-Clause.txt", "EPL-2.0.txt"))
             notices += Files.readString(licenses.resolve(name));
         List<String> needOwnText = Files.readAllLines(licenses.resolve("THIRD-PARTY.txt")).stream()
                 .filter(line -> line.strip().startsWith("("))

@@ -60,14 +60,15 @@ final class BlockingQuery {
         long sinceNanos = System.nanoTime() - MAX_ANSWER_AGE.toNanos();
         Answers.Answer answer = null;
         long firstIndex = 0;
-        while (known != 0) {
+        boolean isWaiting = known != 0;
+        while (isWaiting) {
             answer = answers.get(resource, id, sinceNanos, formatted);
             if (firstIndex == 0) firstIndex = answer.index();
             // A change also ends the wait if the client's index is too high, as it may be from another agent.
             if (answer.index() != firstIndex || Long.compareUnsigned(firstIndex, known) > 0) break;
             long version = answer.version();
             answer = null; // a waiter must not keep a response on the heap
-            if (!await(catalog, request, resource, version, deadline)) break;
+            isWaiting = await(catalog, request, resource, version, deadline);
         }
         boolean isConfirmed = consistency.beforeRead();
         // Listeners tell of a change a moment later. A waiter will hear of it, but other reads must not miss it.

@@ -18,7 +18,7 @@ public final class Dashboard {
     private static final String DIRECTORY = "/dev/grapevine/agent/http/";
     private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
     private static final String PAGE = DIRECTORY + "index.html";
-    private static final String PREACT = "/META-INF/resources/webjars/preact/10.26.4/";
+    private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/";
 
     /** The ES modules, which import each other as {@code ./NAME.js}. */
     private static final List<String> MODULES = List.of(

@@ -42,10 +42,10 @@ class JsonTest {
             []                         | expected a single JSON object
             {} {}                      | expected a single JSON object
             {"Tags": [                 | invalid JSON: Unexpected end-of-input
-            {"Port": 4294967376}       | invalid value for field port
-            {"Name": {}}               | invalid value for field name
-            {"Tags": "a"}              | invalid value for field tags
-            {"Check": {"Args": [[]]}}  | invalid value for field check.args
+            {"Port": 4294967376}       | invalid value for field Port
+            {"Name": {}}               | invalid value for field Name
+            {"Tags": "a"}              | invalid value for field Tags
+            {"Check": {"Args": [[]]}}  | invalid value for field Check.Args
             """)
     void namesTheProblem(String text, String message) {
         assertThatIllegalArgumentException().isThrownBy(() -> read(text)).withMessageStartingWith(message);
