@@ -83,7 +83,7 @@ class UpgradeIT {
     }
 
     private void start(int member, boolean isNext) throws IOException {
-        List<String> command = new ArrayList<>(MemberJvm.command(128));
+        List<String> command = new ArrayList<>(MemberJvm.command(512));
         if (isNext) command.add(directory.resolve("next") + File.pathSeparator + command.removeLast());
         command.addAll(List.of(
                 UpgradeMain.class.getName(),

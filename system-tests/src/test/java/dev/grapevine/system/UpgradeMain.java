@@ -29,6 +29,7 @@ public final class UpgradeMain {
                 .seeds(args[2])
                 .encryptionKey(new byte[32])
                 .dataDirectory(directory)
+                .topicBufferBytes(256 << 20) // every newcomer must get all messages
                 .start(UpgradeMain::beforeJoin)) {
             node.initialSync(TIMEOUT).join();
             Coordination group = Coordination.open(node, "group", RingOptions.exclusive(UpgradeIT.MEMBERS));
