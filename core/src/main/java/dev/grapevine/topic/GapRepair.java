@@ -547,9 +547,8 @@ final class GapRepair {
         log.newestNanos = Math.max(log.newestNanos, publishedNanos - suspendedNanos);
         log.onEvicted(publishedNanos, suspendedNanos);
         if (last.number() > log.highest) log.lossReportedNanos = context.nowNanos;
-        // Batches from before this node joined are not a loss, unless they leave a hole in what it delivered.
-        if (publishedNanos < context.joinedNanos && !log.gapFollowsMessage() || publishedNanos <= log.sinceNanos)
-            store.skip(log, last, gone.ends());
+        if (publishedNanos <= log.sinceNanos) store.skip(log, last, gone.ends());
+        else if (publishedNanos < context.joinedNanos) store.skipFromBeforeJoin(log, last, gone.ends());
         else store.reportLostUpTo(log, last, gone.ends());
     }
 

@@ -179,9 +179,16 @@ final class MessageStore {
      */
     private void skipGapUpTo(PublisherLog log, Position last) {
         PublisherLog.Retained next = log.retained.get(last.number() + 1);
-        if (next != null && next.publishedNanos < context.joinedNanos && !log.gapFollowsMessage())
-            skip(log, last, List.of());
+        if (next != null && next.publishedNanos < context.joinedNanos) skipFromBeforeJoin(log, last, List.of());
         else reportLostUpTo(log, last, List.of());
+    }
+
+    /** Batches from before this node joined are no loss, unless they leave a hole after one that it has received. */
+    void skipFromBeforeJoin(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends) {
+        Position gapEnd = log.gapEnd();
+        if (!log.gapFollowsMessage())
+            skip(log, gapEnd != null && gapEnd.number() < last.number() ? gapEnd : last, ends);
+        if (log.contiguousUpTo() < last.number()) reportLostUpTo(log, last, ends);
     }
 
     /** Continues after {@code last} without reporting a loss. */

@@ -211,6 +211,24 @@ class TopicNetTest {
     }
 
     @Test
+    void aNewcomerReportsAHoleBetweenOldMessagesThatArrivedOutOfOrder() {
+        start(3);
+        PublisherId publisher = new PublisherId("gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
+        for (int number : List.of(3, 6)) {
+            Batch batch = Batches.single(number, new byte[3]);
+            net.inject(
+                    2,
+                    new Input.Received<>(
+                            net.address(0),
+                            new TopicMessage.Payload(
+                                    publisher.key(), publisher, 0, MINUTE_MILLIS - 1_000, true, batch)));
+        }
+        net.inject(2, new Input.Received<>(net.address(0), Batches.gone(publisher, Batches.end(5), MINUTE_MILLIS, 0)));
+        assertThat(delivered(2)).hasSize(2);
+        assertThat(lost(2)).containsExactly("4..5");
+    }
+
+    @Test
     void goneResponsesRightAfterASuspendAreReportedAsLoss() {
         start(3);
         net.suspend(2, 600 * SECOND);
