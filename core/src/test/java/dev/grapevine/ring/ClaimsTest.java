@@ -82,4 +82,34 @@ class ClaimsTest {
         update(context.member("n2").withStatus(Status.ALIVE, 1));
         assertThat(coordination.warning()).endsWith(": n3");
     }
+
+    @Test
+    void aLargerRingRepeatsItsClaimsLessOften() {
+        for (int id = 4; id <= 60; id++) context.members.add(FixedContext.participant(id, 0, 1));
+        members = context.ringMembers();
+        context.sent.clear();
+        for (int step = 0; step < 3; step++) advance();
+        assertThat(context.sent).isEmpty();
+        advance();
+        assertThat(context.sent(Claim.class)).hasSize(59);
+    }
+
+    @Test
+    void grantsThatArriveTogetherShareOneAssignment() {
+        long claim = context.sent(Claim.class).getLast().id();
+        coordination.onMessage(Members.address(2), new Grant("n2", 1000, claim, true, Slots.NONE), context);
+        assertThat(coordination.nextDeadlineNanos()).isGreaterThan(context.nowNanos);
+        coordination.onMessage(Members.address(3), new Grant("n3", 1000, claim, true, Slots.NONE), context);
+        assertThat(coordination.nextDeadlineNanos()).isEqualTo(context.nowNanos);
+    }
+
+    @Test
+    void aChangeOfMembersEndsTheBackoffOfClaims() {
+        while (context.sent(Claim.class).size() < 2 * 5) advance();
+        context.sent.clear();
+        update(FixedContext.participant(2, 0, 2));
+        advance();
+        advance();
+        assertThat(context.sent(Claim.class)).hasSize(2);
+    }
 }

@@ -18,6 +18,7 @@ final class FixedContext implements RingContext, ProtocolContext {
     final List<Member> members = new ArrayList<>();
     final List<RingMessage.Body> sent = new ArrayList<>();
     long nowNanos;
+    int arbiterCalls;
     boolean isAwaitingSeeds;
     private final RandomGenerator random = Members.random(1);
 
@@ -65,7 +66,9 @@ final class FixedContext implements RingContext, ProtocolContext {
     }
 
     @Override
-    public void callArbiter(long id, String expected, String next) {}
+    public void callArbiter(long id, String expected, String next) {
+        arbiterCalls++;
+    }
 
     @Override
     public long nowNanos() {

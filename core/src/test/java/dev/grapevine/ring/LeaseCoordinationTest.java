@@ -8,6 +8,8 @@ import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.Coordination.Goal;
 import dev.grapevine.ring.OwnerTable.Participant;
 import dev.grapevine.ring.RingMessage.Accept;
+import dev.grapevine.ring.RingMessage.BatchRenew;
+import dev.grapevine.ring.RingMessage.BatchRenewal;
 import dev.grapevine.ring.RingMessage.Commit;
 import dev.grapevine.ring.RingMessage.Poll;
 import dev.grapevine.ring.RingMessage.PollReply;
@@ -21,6 +23,7 @@ import dev.grapevine.ring.RingMessage.Report;
 import dev.grapevine.swim.Members;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -61,11 +64,15 @@ class LeaseCoordinationTest {
     }
 
     private void commit(List<Process> voters, Process... owners) {
+        commit(EPOCH, EPOCH, voters, owners);
+    }
+
+    private void commit(long epoch, long votersEpoch, List<Process> voters, Process... owners) {
         List<Entry> entries = Stream.of(owners)
                 .map(owner -> new Entry(owner, WEIGHT, FixedContext.ATTRIBUTES, EPOCH, EPOCH))
                 .toList();
         receive(new Commit(
-                new Configuration(EPOCH, EPOCH, EPOCH, EXPECTED, voters, "", entries, Configuration.ANYONE)));
+                new Configuration(epoch, EPOCH, votersEpoch, EXPECTED, voters, "", entries, Configuration.ANYONE)));
     }
 
     private void grantLease(Process... voters) {
@@ -153,5 +160,138 @@ class LeaseCoordinationTest {
     private void promise(Prepare prepare) {
         for (Process voter : List.of(self, N2))
             receive(new Promise(EPOCH, prepare.ballot(), voter.id(), 0, Proposal.NONE, List.of(), List.of()));
+    }
+
+    @Test
+    void theRepliesToOneRenewalShareAFetch() {
+        grantLease(N2, N3, N4);
+        assertThat(context.sent(RingMessage.Fetch.class)).hasSize(1);
+    }
+
+    @Test
+    void aNewcomerAsksAgainAsSoonAsItsMemberListChanges() {
+        context.sent.clear();
+        context.members.add(FixedContext.participant(5, EXPECTED, WEIGHT));
+        advance();
+        assertThat(context.sent(Renew.class)).hasSize(1);
+    }
+
+    @Test
+    void anAdmittedMemberAsksForItsLeaseAtOnce() {
+        commit(List.of(N2, N3, N4), N2);
+        grantLease(N2, N3);
+        context.sent.clear();
+        commit(EPOCH + 1, EPOCH, List.of(N2, N3, N4), self, N2);
+        assertThat(context.sent(Renew.class)).hasSize(3);
+    }
+
+    @Test
+    void newVotersAreContactedAtOnceDespiteALease() {
+        commit(List.of(N2, N3), self, N2);
+        grantLease(N2, N3);
+        context.sent.clear();
+        commit(EPOCH + 1, EPOCH + 1, List.of(N2, N3, N4), self, N2);
+        assertThat(context.sent(Renew.class)).hasSize(3);
+    }
+
+    @Test
+    void aVoterWithAQuorumStillLooksForANewerConfigurationOutsideIt() {
+        commit(List.of(self), self);
+        grantLease(self);
+        next(Renew.class);
+        assertThat(context.sent(Renew.class)).hasSize(2);
+    }
+
+    @Test
+    void theEvictionOfOneOfTwoVotersIsNoFlap() {
+        commit(List.of(self, N2), self, N2);
+        commit(EPOCH + 1, EPOCH, List.of(self, N2), N2);
+        assertThat(coordination.flaps()).isZero();
+    }
+
+    @Test
+    void aLeavingVoterKeepsItsSeatWhileAnotherMemberIsJoining() {
+        commit(List.of(self, N2, N3), self, N2, N3);
+        weight = Coordination.ABSENT;
+        assertThat(next(Renew.class).report().isLeaving()).isFalse();
+        context.members.removeLast();
+        assertThat(next(Renew.class).report().isLeaving()).isTrue();
+    }
+
+    @Test
+    void aMemberThatReachesNoVoterLeavesWithoutWaiting() {
+        commit(List.of(N2, N3, N4), self, N2);
+        context.nowNanos += LeaseTime.DEFAULT.overdueNanos();
+        weight = Coordination.ABSENT;
+        advance();
+        assertThat(coordination.hasWithdrawn()).isTrue();
+    }
+
+    @Test
+    void aMemberWhoseLeaseEndedInAPauseKeepsItsEntryIfItCanRenew() {
+        commit(List.of(N2, N3, N4), self, N2);
+        grantLease(N2, N3);
+        context.nowNanos += LeaseTime.DEFAULT.durationNanos();
+        advance();
+        grantLease(N2, N3);
+        assertThat(holdings.slots().size()).isPositive();
+    }
+
+    @Test
+    void aLargeRingWithoutAQuorumReadsTheArbiterLessOften() {
+        for (int id = 5; id <= 100; id++) context.members.add(FixedContext.participant(id, EXPECTED, WEIGHT));
+        coordination =
+                new LeaseCoordination(RingSettings.of(EXPECTED).withArbiter(ArbiterUse.ALWAYS), holdings, context);
+        for (; context.nowNanos < LeaseTime.DEFAULT.termNanos(); context.nowNanos += Lease.RETRY_NANOS) advance();
+        assertThat(context.arbiterCalls).isOne();
+    }
+
+    private void commitLargeRing(long epoch) {
+        Stream<Process> others = IntStream.range(50, 80).mapToObj(id -> new Process("n" + id, id));
+        commit(
+                epoch,
+                EPOCH,
+                List.of(N2, N3, N4),
+                Stream.concat(Stream.of(self), others).toArray(Process[]::new));
+    }
+
+    /** Returns the first renewal that this node sends through the tree of a large ring. */
+    private BatchRenew renewAsRelay() {
+        commitLargeRing(EPOCH);
+        grantLease(N2, N3);
+        return next(BatchRenew.class);
+    }
+
+    @Test
+    void aMemberRenewsInStepWithItsParent() {
+        receive(new BatchRenewal(EPOCH, renewAsRelay().round(), 0b11, LeaseTime.MAX_MILLIS, List.of(), 7));
+        assertThat(coordination.nextDeadlineNanos()).isEqualTo(context.nowNanos + 7_000_000);
+    }
+
+    @Test
+    void aVoterWhoseTermIsRunningOutDoesNotShortenARelayedLease() {
+        int round = renewAsRelay().round();
+        long before = coordination.validUntil().nanos();
+        for (int seat = 0; seat < 3; seat++)
+            receive(new BatchRenewal(EPOCH, round, 1 << seat, seat == 0 ? 100 : LeaseTime.MAX_MILLIS, List.of(), 0));
+        assertThat(coordination.validUntil().nanos()).isGreaterThan(before);
+    }
+
+    @Test
+    void aRenewalThatWasOnItsWayThroughTheOldTreeIsRepeated() {
+        renewAsRelay();
+        context.sent.clear();
+        commitLargeRing(EPOCH + 1);
+        context.nowNanos += Lease.RETRY_NANOS;
+        advance();
+        assertThat(context.sent).isNotEmpty();
+    }
+
+    @Test
+    void aNewcomerLooksForTheVotersBeforeItTurnsToTheArbiter() {
+        coordination =
+                new LeaseCoordination(RingSettings.of(EXPECTED).withArbiter(ArbiterUse.ALWAYS), holdings, context);
+        advance();
+        assertThat(context.arbiterCalls).isZero();
     }
 }

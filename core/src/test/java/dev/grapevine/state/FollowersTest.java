@@ -21,7 +21,8 @@ class FollowersTest {
 
     private final ReplicaContext writer = new ReplicaContext(
             "a", 1, StateCluster.settings(SECOND / 5), new SplittableRandom(1), new StateStore(), event -> {});
-    private final Followers followers = new Followers(writer, new Outbox(writer, effect -> {}));
+    private final Outbox outbox = new Outbox(writer, effect -> {});
+    private final Followers followers = new Followers(writer, outbox);
 
     @BeforeEach
     void fallBehind() {
@@ -61,6 +62,13 @@ class FollowersTest {
         writer.nowNanos += 2 * SECOND;
         assertThat(followers.allowedBytes()).isPositive();
         pull(SLOW, writer.sharedOrigin, 1);
+        assertThat(followers.allowedBytes()).isZero();
+    }
+
+    @Test
+    void itIsNotSilentWhileItsPullWaitsForTheBandwidthLimit() {
+        outbox.pullsAwaitBudget = true;
+        writer.nowNanos += 2 * SECOND;
         assertThat(followers.allowedBytes()).isZero();
     }
 }

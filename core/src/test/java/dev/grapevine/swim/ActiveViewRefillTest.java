@@ -4,6 +4,8 @@ import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.random;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.membership.Member;
+import dev.grapevine.swim.Message.Overlay;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -44,5 +46,26 @@ class ActiveViewRefillTest {
             node.handle(new HyParView.Input.Tick(), now + SHUFFLE_NANOS, effects);
             assertThat(effects).contains(neighborRequest(2));
         }
+    }
+
+    @Test
+    void aNeighborThatHasJustMadeRoomIsNotAskedAtOnce() {
+        DrivenNode driven = new DrivenNode(Members.member(0), DrivenNode.LAN.withPartialView());
+        Member peer = Members.member(1);
+        driven.receive(peer.address(), new Overlay(peer, new HyParView.Message.Neighbor(true)));
+        driven.clear();
+        driven.receive(peer.address(), new Overlay(peer, new HyParView.Message.Disconnect()));
+        assertThat(driven.sent(Overlay.class)).isEmpty();
+    }
+
+    @Test
+    void aDeadPeerLeavesThePassiveViewBeforeItIsNeeded() {
+        DrivenNode driven = new DrivenNode(Members.member(0), DrivenNode.LAN.withPartialView());
+        for (int id = 1; id <= 6; id++)
+            driven.receive(Members.address(id), new Overlay(Members.member(id), new HyParView.Message.Neighbor(false)));
+        assertThat(driven.membership.passiveView()).containsExactly(Members.address(6));
+        driven.silence(6);
+        driven.runFor(300 * DrivenNode.INTERVAL); // it takes two checks, and each interval has a chance of 1 in 10
+        assertThat(driven.membership.passiveView()).isEmpty();
     }
 }

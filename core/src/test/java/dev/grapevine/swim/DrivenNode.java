@@ -120,4 +120,28 @@ final class DrivenNode {
                 .map(type::cast)
                 .toList();
     }
+
+    /** Returns the datagrams of this type, to any peer. */
+    <T extends Message> List<T> sent(Class<T> type) {
+        return effects(Effect.Send.class).stream()
+                .map(Effect.Send::message)
+                .filter(type::isInstance)
+                .map(type::cast)
+                .toList();
+    }
+
+    /** Forgets the effects so far, and empties the gossip queue as sending would. */
+    void clear() {
+        effects.clear();
+        membership.queue().drain(update -> true, 1);
+    }
+
+    void hearSuspicion(int id, int reporter) {
+        receive(address(reporter), new Update.Suspect("n" + id, member(id).generation(), 0, "n" + reporter, 0));
+    }
+
+    /** Raises the local health score to 4 by pauses. */
+    void overload() {
+        for (int i = 0; i < 2; i++) handle(new Input.Paused(INTERVAL));
+    }
 }

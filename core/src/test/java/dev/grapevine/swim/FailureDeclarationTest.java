@@ -11,6 +11,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Membership.Input;
 import dev.grapevine.swim.Message.Update;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,5 +96,73 @@ class FailureDeclarationTest {
         // 2, 8, 32, 128 and then all members check, in rounds of about four intervals.
         node.runFor(LAN.suspicionMaxMultiplier() * LAN.minSuspicionNanos(500) + 5 * 4 * INTERVAL);
         assertThat(node.sentTo(address(1), Message.Ping.class)).isNotEmpty();
+    }
+
+    @Test
+    void aSuspectIsToldAtOnce() {
+        DrivenNode node = DrivenNode.withPeers(9);
+        failOwnProbe(node, 0);
+        assertThat(node.sentTo(address(1), Update.Suspect.class)).hasSize(1);
+    }
+
+    @Test
+    void aSecondUpdateDoesNotWaitForTheNextGossipRound() {
+        DrivenNode node = DrivenNode.withPeers(9);
+        node.clear();
+        node.runFor(INTERVAL);
+        node.hearSuspicion(1, 2);
+        node.hearSuspicion(1, 3);
+        assertThat(node.effects(Membership.Effect.Gossip.class)).hasSize(2 * LAN.gossipFanout());
+    }
+
+    @Test
+    void theOnlyPeerGetsTwiceTheShortestSuspicionBeforeItsFinalCheck() {
+        DrivenNode node = DrivenNode.withPeers(1);
+        node.silence(1);
+        node.runUntil(n -> n.status(1) == Status.SUSPECT);
+        node.clear();
+        node.runFor(2 * LAN.suspicionTimeoutNanos() - 1);
+        int routine = node.sent(Message.Ping.class).size();
+        node.runFor(1);
+        assertThat(node.sent(Message.Ping.class)).hasSize(routine + 1);
+    }
+
+    @ParameterizedTest(name = "{0} peers: {1}")
+    @CsvSource({"2, FAILED", "3, SUSPECT"})
+    void anUnconfirmedDeclarationCountsOnlyIfNoOtherMemberCouldConfirmIt(int peers, Status status) {
+        DrivenNode node = DrivenNode.withPeers(peers);
+        var report = new Message.FailureReport("n2", List.of(), List.of(), 0, 0);
+        node.receive(address(2), new Update.Failed("n1", member(1).generation(), 0, report, 0));
+        assertThat(node.status(1)).isEqualTo(status);
+    }
+
+    @Test
+    void aNodeThatHearsNothingAnyMoreDeclaresNoFailure() {
+        DrivenNode node = DrivenNode.withPeers(500);
+        failOwnProbe(node, 0);
+        node.hearSuspicion(1, 2);
+        for (int id = 2; id <= 500; id++) node.silence(id);
+        node.runFor(20 * INTERVAL);
+        assertThat(node.status(1)).isEqualTo(Status.SUSPECT);
+    }
+
+    @Test
+    void aLocalPauseRestartsTheTimeoutOfAProbe() {
+        DrivenNode node = DrivenNode.withPeers(1);
+        node.silence(1);
+        node.runUntil(n -> !n.sent(Message.Ping.class).isEmpty());
+        node.handle(new Input.Paused(INTERVAL));
+        node.runFor(LAN.maxProbeTimeoutNanos());
+        assertThat(node.effects(Membership.Effect.SendByStream.class)).isEmpty();
+    }
+
+    @Test
+    void aLocalPauseExtendsASuspicion() {
+        DrivenNode node = DrivenNode.withPeers(9);
+        failOwnProbe(node, 0);
+        for (int reporter = 2; reporter <= 4; reporter++) node.hearSuspicion(1, reporter);
+        node.handle(new Input.Paused(INTERVAL));
+        node.runFor(INTERVAL);
+        assertThat(node.status(1)).isEqualTo(Status.SUSPECT);
     }
 }

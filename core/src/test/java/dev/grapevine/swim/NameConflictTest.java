@@ -54,4 +54,14 @@ class NameConflictTest {
         assertThat(older.membership.conflictingMember()).isNull();
         assertThat(younger.membership.conflictingMember()).isEqualTo(older.membership.self());
     }
+
+    @Test
+    void aProcessThatWasPausedYieldsToItsReplacement() {
+        DrivenNode paused = DrivenNode.withPeers(2);
+        paused.runFor(60 * DrivenNode.INTERVAL);
+        paused.handle(new Membership.Input.Paused(30 * DrivenNode.INTERVAL));
+        Member replacement = member(0).withAddress(address(9), 0);
+        paused.receive(address(9), new Message.NameConflict(replacement, LocalMember.HAS_PEERS_BONUS_MILLIS + 10_000));
+        assertThat(paused.membership.conflictingMember()).isEqualTo(replacement);
+    }
 }

@@ -5,10 +5,12 @@ import static dev.grapevine.swim.Members.random;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Tags;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -187,5 +189,18 @@ class ProbeOrderTest {
         Set<String> probed = new HashSet<>();
         for (int i = 0; i < 2 * remaining.size(); i++) probed.add(node.next()); // the rest of this round, and the next
         assertThat(probed).isEqualTo(remaining);
+    }
+
+    @Test
+    void probesIgnoreZonesWhileAMemberIsSuspect() {
+        addMembers(40);
+        Tags west = Tags.of(Map.of("zone", "west"));
+        for (int id = 41; id <= 80; id++)
+            node.order.add(node.table.add(member(id).withTags(west, 0), Members.NO_PROVENANCE));
+        assertThat(IntStream.generate(node::nextRow).limit(80).filter(row -> row > 40))
+                .hasSizeLessThan(15);
+        setStatus(1, Status.SUSPECT, 0);
+        assertThat(IntStream.generate(node::nextRow).limit(80).filter(row -> row > 40))
+                .hasSizeGreaterThan(30);
     }
 }

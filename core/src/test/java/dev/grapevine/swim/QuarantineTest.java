@@ -83,4 +83,25 @@ class QuarantineTest {
         node.runUntil(n -> n.membership.self().incarnation() > incarnation);
         return node.nowNanos() - startNanos;
     }
+
+    @Test
+    void oneFailureSufficesAfterSeveralSuspicions() {
+        for (int flap = 0; flap < FLAPS; flap++)
+            node.receive(
+                    address(1), new Message.MemberRecord(node.membership.self().withStatus(Status.SUSPECT, flap)));
+        pauseAndGetDeclaredFailed(INTERVAL);
+        assertThat(quarantines()).hasSize(1);
+    }
+
+    @Test
+    void withoutDirectAcksAQuarantineLastsTenHoldDowns() {
+        MembershipContext context = new MembershipContext(DrivenNode.LAN, Members.member(0), Members.random(1));
+        context.table.add(Members.member(1), Members.NO_PROVENANCE);
+        while (!context.flapDamper.suppressesRefutation(0, Status.FAILED)) context.nowNanos += 10 * INTERVAL;
+
+        context.nowNanos += 9 * HOLD_DOWN;
+        assertThat(context.flapDamper.tryRelease()).isFalse();
+        context.nowNanos += HOLD_DOWN;
+        assertThat(context.flapDamper.tryRelease()).isTrue();
+    }
 }

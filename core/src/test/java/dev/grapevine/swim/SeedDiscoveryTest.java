@@ -104,4 +104,22 @@ class SeedDiscoveryTest {
         partial.runFor(2 * LAN.seedRetryNanos());
         assertThat(partial.sentTo(address(2), Message.Join.class)).isNotEmpty();
     }
+
+    @Test
+    void aLostNeighborIsAskedAgainSoThatAPartitionHealsWithoutSeeds() {
+        DrivenNode lone = new DrivenNode(member(0), LAN.withPartialView());
+        lone.silence(1);
+        lone.receive(address(1), new Message.Join(member(1), address(0)));
+        lone.runUntil(n -> !n.sentTo(address(1), Message.Join.class).isEmpty());
+    }
+
+    @Test
+    void aPauseDoesNotCountTowardsAColdStart() {
+        DrivenNode lone = DrivenNode.withPeers(0);
+        lone.command(new MemberCommand.Join(List.of(address(1).toString())));
+        long timeoutNanos = MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS;
+        lone.runFor(timeoutNanos);
+        lone.handle(new Membership.Input.Paused(timeoutNanos));
+        assertThat(lone.membership.isAwaitingSeeds(lone.nowNanos())).isTrue();
+    }
 }

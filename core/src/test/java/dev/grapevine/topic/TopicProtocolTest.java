@@ -6,6 +6,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
@@ -29,7 +30,10 @@ import dev.grapevine.topic.TopicMessage.Want;
 import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.topic.TopicMessage.Watermarks;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +49,7 @@ class TopicProtocolTest {
     private static final Address B = Address.loopback(2);
     private static final Address C = Address.loopback(3);
     private static final Address D = Address.loopback(4);
+    private static final Address FAR = Address.loopback(50); // in another zone
     private static final byte[] BYTES = {1, 2, 3};
     private static final PublisherId REMOTE = new PublisherId("o", 9, Guarantee.RELIABLE, 60_000);
     private static final PublisherId LOCAL = new PublisherId("a", 1, Guarantee.RELIABLE, 60_000);
@@ -85,6 +90,11 @@ class TopicProtocolTest {
         @Override
         public MemberSnapshot freshSnapshot() {
             return MemberSnapshot.of(PEERS, "a");
+        }
+
+        @Override
+        public boolean isInOtherZone(Address peer) {
+            return peer.equals(FAR);
         }
 
         @Override
@@ -755,5 +765,217 @@ class TopicProtocolTest {
             if (!handle(new Input.DigestMismatch<>(B), second * 1_000 * MS).isEmpty()) seconds.add(second);
 
         assertThat(seconds).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 10, 14, 21);
+    }
+
+    /** Ticks every millisecond, and returns how long it takes until a message of this type goes to the peer. */
+    private long delayOf(Class<? extends TopicMessage> type, Address to, long fromNanos) {
+        for (long delay = 0; delay < MINUTE; delay += MS) if (sends(tick(fromNanos + delay), type, to)) return delay;
+        throw new AssertionError("no " + type.getSimpleName());
+    }
+
+    private static boolean sends(List<Effect<TopicMessage>> effects, Class<? extends TopicMessage> type, Address to) {
+        return effects.stream()
+                .anyMatch(effect -> effect instanceof Effect.Send<TopicMessage> send
+                        && send.to().equals(to)
+                        && type.isInstance(send.message()));
+    }
+
+    @Test
+    void aNodeInformsItsParentOfAReliableMessageFromAnotherPeer() {
+        receive(B, payload(1, 0), 0);
+        assertThat(sends(receive(C, requested(REMOTE, 2, 0, 0), 1), Ack.class, B))
+                .isTrue();
+    }
+
+    @Test
+    void aNodeFarFromThePublisherLetsThoseAboveItRepairFirst() {
+        receive(B, payload(1, 0), 0);
+        receive(C, announce(Urgency.LAZY, 2, 5), 0);
+        assertThat(delayOf(Want.class, C, 0)).isEqualTo((400 + 5 * 10) * MS);
+    }
+
+    @Test
+    void oneGraftAtATimeIsEnough() {
+        receive(B, announce(Urgency.LAZY, 1, 0), 0);
+        assertThat(receive(C, announce(Urgency.LAZY, 2, 0), 1)).isEmpty();
+    }
+
+    @Test
+    void aReminderThatCrossesARequestDoesNotRepeatIt() {
+        assertThat(sends(receive(B, announce(Urgency.ACK_NEEDED, 1, 0), 0), Want.class, B))
+                .isTrue();
+        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 1, 0), MS)).isEmpty();
+    }
+
+    @Test
+    void aGapEndsTheWaitForAnAnnouncedBestEffortMessage() {
+        receive(B, bestEffort(1), 0);
+        receive(C, new Announce(Urgency.LAZY, List.of(new Available(BEST_EFFORT.key(), 2, 0))), 0);
+        receive(B, bestEffort(3), 0);
+        assertThat(delayOf(Want.class, B, 0)).isEqualTo(5 * MS);
+    }
+
+    @Test
+    void slowResponsesLengthenTheRequestTimeout() {
+        long now = 0;
+        for (int number = 1; number <= 30; number++) {
+            receive(B, announce(Urgency.ACK_NEEDED, number, 0), now);
+            now += 15 * MS;
+            receive(B, requested(REMOTE, number, 0, 0), now);
+        }
+        receive(B, announce(Urgency.ACK_NEEDED, 31, 0), now);
+        assertThat(delayOf(Want.class, B, now)).isEqualTo((20 + 15) * MS);
+    }
+
+    @Test
+    void aNodeWhoseTimerIsLateReadsItsSocketBeforeItAsksAgain() {
+        receive(B, announce(Urgency.LAZY, 1, 0), 0);
+        assertThat(delayOf(Want.class, B, 500 * MS)).isEqualTo(10 * MS);
+    }
+
+    @Test
+    void aNodeDoesNotCatchUpWhileItsSubscriberIsFull() {
+        TopicMessage ahead = new TopicMessage.Watermarks(List.of(new TopicMessage.Watermark(KEY, 9)));
+        receive(B, payload(1, 0), 0);
+        handle(new Input.CommandReceived<>(1, new TopicCommand.Pause(1, "t")), 0);
+        assertThat(sends(receive(C, ahead, 0), Want.class, C)).isFalse();
+        handle(new Input.CommandReceived<>(2, new TopicCommand.Resume(1)), 0);
+        assertThat(sends(receive(C, ahead, 0), Want.class, C)).isTrue();
+    }
+
+    @Test
+    void aPauseEndsTheBackoffOfComparisons() {
+        assertEndsTheBackoff(new MembershipEvent.Paused(1_000 * MS, 1));
+    }
+
+    @Test
+    void aReturnedMemberEndsTheBackoffOfComparisons() {
+        Evidence evidence = new Evidence(0, Status.ALIVE, 0, "", List.of(), List.of(), 0, null, 0, "");
+        assertEndsTheBackoff(
+                new MemberChanged(Kind.RETURNED, member(C, Status.ALIVE), member(C, Status.FAILED), evidence));
+    }
+
+    private void assertEndsTheBackoff(MembershipEvent event) {
+        for (int i = 0; i <= 20; i++) handle(new Input.DigestMismatch<>(B), i * MINUTE);
+        long now = 20 * MINUTE + 2_000 * MS;
+        assertThat(handle(new Input.DigestMismatch<>(B), now)).isEmpty();
+        handle(new Input.MembershipChanged<>(event), now);
+        assertThat(sends(handle(new Input.DigestMismatch<>(B), now), TopicMessage.Compare.class, B))
+                .isTrue();
+    }
+
+    @Test
+    void aComparisonDoesNotWaitForATickSoThatItSharesThePacketOfAnAck() {
+        List<Effect<TopicMessage>> effects = new ArrayList<>();
+        node.handle(new Input.DigestMismatch<>(B), new FixedContext(0, 4), effects);
+        assertThat(sends(effects, TopicMessage.Compare.class, B)).isTrue();
+    }
+
+    @Test
+    void announcementsToAnotherZoneAreBatchedForLonger() {
+        setNeighborStatus(FAR, Status.ALIVE, 0);
+        receive(B, payload(1, 0), 0);
+        receive(B, payload(2, 0), 0);
+        assertThat(delayOf(Announce.class, FAR, 0)).isEqualTo(500 * MS);
+    }
+
+    @Test
+    void aNeighborBehindABackupLinkIsOfferedTheShorterPath() {
+        receive(B, payload(1, 0), 0);
+        assertThat(receive(C, announce(Urgency.LAZY, 1, 26), 1)).containsExactly(send(C, announce(Urgency.LAZY, 1, 1)));
+    }
+
+    @Test
+    void theParentIsAskedFirstIfItHasTheMessage() {
+        receive(B, payload(1, 0), 0);
+        receive(C, announce(Urgency.LAZY, 2, 0), 0);
+        receive(B, payload(3, 0), 0);
+        assertThat(delayOf(Want.class, B, 0)).isEqualTo(400 * MS);
+    }
+
+    @Test
+    void aCatchUpTurnsToAnotherPeerAsSoonAsTheFirstHasEvictedTheMessages() {
+        TopicMessage ahead = new TopicMessage.Watermarks(List.of(new TopicMessage.Watermark(KEY, 9)));
+        receive(B, payload(1, 0), 0);
+        receive(C, ahead, 0);
+        receive(C, Batches.gone(REMOTE, Batches.end(5), 0, 0), 0);
+        assertThat(sends(receive(D, ahead, 0), Want.class, D)).isTrue();
+    }
+
+    @Test
+    void aLaterBatchInTransitDoesNotHideAnEarlierOne() {
+        receive(B, payload(1, 0), 0);
+        receive(B, new TopicMessage.InTransit(KEY, 2, 0), 0);
+        receive(B, new TopicMessage.InTransit(KEY, 3, 1), 0);
+        receive(C, announce(Urgency.LAZY, 2, 0), 0);
+        assertThat(delayOf(Want.class, C, 0)).isEqualTo(800 * MS);
+    }
+
+    @Test
+    void anOutageIsReportedIfAPeerHasEvictedPublishersOfThatTime() {
+        handle(new Input.MembershipChanged<>(new MembershipEvent.Paused(MINUTE, 1)), 2 * MINUTE);
+        assertThat(receive(B, new TopicMessage.Compare(1_000, List.of(0)), 2 * MINUTE))
+                .contains(new Effect.Publish<>(new TopicEvent.Missed(MINUTE)));
+    }
+
+    private void useFullView() {
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 64 << 20, 1_440 * MINUTE, false));
+    }
+
+    @Test
+    void unwantedPushesCauseOneCorrectionPerRoundTrip() {
+        useFullView();
+        threeNeighbors();
+        handle(new Input.CommandReceived<>(1, new TopicCommand.Subscribe(TopicFilter.of(new BitSet()))), 0);
+        assertThat(sends(receive(B, payload(1, 0), 0), TopicMessage.Interest.class, B))
+                .isTrue();
+        assertThat(sends(receive(B, payload(2, 0), MS), TopicMessage.Interest.class, B))
+                .isFalse();
+    }
+
+    @Test
+    void aBackupLinkBetweenZonesWaitsForTheRepairWithinTheZone() {
+        useFullView();
+        Evidence evidence = new Evidence(0, Status.ALIVE, 0, "", List.of(), List.of(), 0, null, 0, "");
+        for (Address peer : List.of(B, C, D)) {
+            Member gateway = member(peer, Status.ALIVE).withTags(Tags.of(Map.of("zone", "west")), 0);
+            handle(new Input.MembershipChanged<>(new MemberChanged(Kind.JOINED, gateway, null, evidence)), 0);
+        }
+        Address backup = Stream.of(B, C, D)
+                .filter(peer -> node.context.topology.backupLevel(peer, KEY) == 1)
+                .findAny()
+                .orElseThrow();
+        receive(backup, announce(Urgency.LAZY, 1, 0), 0);
+        assertThat(delayOf(Want.class, backup, 0)).isEqualTo((50 + 800) * MS);
+    }
+
+    @Test
+    void busyPublishersShareTheWindow() {
+        Batch large = Batches.single(1, new byte[256 << 10]);
+        PublisherId other = REMOTE.withGeneration(10, false);
+        for (PublisherId publisher : List.of(REMOTE, other))
+            receive(B, new Payload(publisher.key(), publisher, 0, 0, false, large), 0);
+        assertThat(receive(FAR, new TopicMessage.WindowProbe(KEY), 0))
+                .containsExactly(send(FAR, ack(KEY, 1, large.end().offset() + WINDOW / 2)));
+    }
+
+    @Test
+    void aNeighborIsNotCutOffBeforeItCouldAnswerAProbe() {
+        NeighborWindow window = new NeighborWindow();
+        window.openIfNew(0, 1);
+        window.closedForNanos(1, MINUTE);
+        assertThat(window.cutOffIfOverdue(0, 400 * MS, MINUTE)).isFalse();
+        assertThat(window.cutOffIfOverdue(0, 400 * MS, MINUTE + 400 * MS)).isTrue();
+    }
+
+    @Test
+    void theLogsOfANodeShareOneBudgetOfCredit() {
+        for (Address peer : List.of(B, C, D)) setNeighborStatus(peer, Status.FAILED, 0);
+        long credit = 0;
+        for (Guarantee guarantee : Guarantee.values())
+            for (Effect<TopicMessage> effect : publish(guarantee, BYTES, 0))
+                if (effect instanceof Effect.Complete<TopicMessage>(long id, Published published))
+                    credit += published.creditBytes();
+        assertThat(credit).isBetween(WINDOW / 4, WINDOW / 2);
     }
 }

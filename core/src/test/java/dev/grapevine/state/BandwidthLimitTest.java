@@ -1,0 +1,83 @@
+package dev.grapevine.state;
+
+import static dev.grapevine.state.DrivenReplica.INTERVAL;
+import static dev.grapevine.swim.Members.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.Protocol.Effect;
+import dev.grapevine.state.StateMessage.Comparison;
+import dev.grapevine.state.StateMessage.Delta;
+import dev.grapevine.state.StateMessage.Digests;
+import dev.grapevine.state.StateMessage.Offer;
+import dev.grapevine.state.StateMessage.Pull;
+import dev.grapevine.state.StateMessage.Request;
+import dev.grapevine.state.StateMessage.Summary;
+import dev.grapevine.state.reconcile.ReconcileMessage;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What a replica leaves out or puts off when its bandwidth limit is used up. */
+@Tag("mutation")
+class BandwidthLimitTest {
+
+    private final DrivenReplica node = new DrivenReplica(10_000);
+
+    private void useUpGossipBudget() {
+        node.receive(1, new Delta(List.of(), false, 0, 5_000));
+    }
+
+    @Test
+    void writesAreLeftToGossipAndOfferedToOtherZones() {
+        node.setPeers(member(1), member(3).withTags(Tags.of(Map.of("zone", "west")), 0));
+        useUpGossipBudget();
+        node.put("k", 1);
+        assertThat(node.effects).noneMatch(Effect.Broadcast.class::isInstance);
+        node.runFor(INTERVAL);
+        assertThat(node.sent(Offer.class)).containsExactly(new Offer(node.own(1), false, true));
+    }
+
+    @Test
+    void requestsWaitAndOnlyTheLastOfTheStaleOnesIsAnswered() {
+        node.put("k", 1);
+        useUpGossipBudget();
+        useUpGossipBudget();
+        for (int peer = 1; peer <= 3; peer++) node.receive(peer, new Request(node.own(0)));
+        assertThat(node.sent(Delta.class)).isEmpty();
+        node.runFor(10 * INTERVAL);
+        assertThat(node.sent(Delta.class)).hasSize(1);
+    }
+
+    @Test
+    void noFurtherRequestsAreInvitedWhileSomeWait() {
+        node.put("k", 1);
+        useUpGossipBudget();
+        node.receive(1, new Request(node.own(0)));
+        node.receive(2, new Digests(1, List.of(0), List.of()));
+        assertThat(node.sent(StateMessage.class)).isEmpty();
+    }
+
+    @Test
+    void digestsAreSentOnceAnInterval() {
+        useUpGossipBudget();
+        Summary different = new Summary(new int[] {77}, 0, List.of());
+        node.receive(1, different);
+        assertThat(node.sent(Digests.class)).hasSize(1);
+        node.receive(2, different);
+        assertThat(node.sent(Digests.class)).isEmpty();
+    }
+
+    @Test
+    void aReconciliationDoesNotStarvePulls() {
+        for (int i = 0; i < 100; i++) node.put("k" + i, 1_000);
+        node.receive(1, new Comparison(new ReconcileMessage.Compare(1, 0, 0, new byte[12])));
+        node.receive(1, new StateMessage.Fetch(1, true, new long[0], List.of()));
+        node.receive(1, new StateMessage.PullEntries(1, PullWindow.MAX_BYTES));
+        node.receive(2, new Pull(1, PullWindow.MAX_BYTES, 0, node.own(0)));
+        node.runFor(25 * INTERVAL);
+        assertThat(node.sent(Delta.class)).anyMatch(delta -> !delta.segments().isEmpty());
+        assertThat(node.sent(StateMessage.Entries.class)).isNotEmpty();
+    }
+}

@@ -1,0 +1,93 @@
+package dev.grapevine.state;
+
+import static dev.grapevine.state.DrivenReplica.INTERVAL;
+import static dev.grapevine.state.DrivenReplica.REMOTE;
+import static dev.grapevine.state.StateCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.protocol.Protocol.Input;
+import dev.grapevine.state.StateMessage.Delta;
+import dev.grapevine.swim.Members;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** When members that start, pause or miss a message take part in cleaning up. */
+@Tag("mutation")
+class CleanupTimingTest {
+
+    private final DrivenReplica node = new DrivenReplica(StateSettings.UNLIMITED);
+
+    @Test
+    void afterALongPauseACounterAvoidsTheRunThatOthersMayHaveFolded() {
+        node.command(new StateCommand.Increment("c", 1));
+        node.handle(new Input.MembershipChanged<>(new MembershipEvent.Paused(10 * SECOND, 1)));
+        node.command(new StateCommand.Increment("c", 1));
+        assertThat(node.replica.store().size()).isEqualTo(2);
+    }
+
+    @Test
+    void membersThatWereReplacedDuringAPauseDoNotRaiseTheMajority() {
+        ReplicaMembers members = new ReplicaMembers();
+        members.onLiveCount(3, false, 0);
+        members.onResume(60 * SECOND, 60 * SECOND);
+        members.onLiveCount(7, false, 61 * SECOND);
+        members.onLiveCount(3, false, 65 * SECOND);
+        assertThat(members.nextMinLive(7, 65 * SECOND)).isEqualTo(2);
+    }
+
+    @Test
+    void anOldDeleteDoesNotWaitAgainOnANewMember() {
+        node.runFor(3_600 * SECOND);
+        StateKey key = StateKey.shared(Namespaces.lwwMap("m"), "k");
+        var delete = new Segment.Item(1, key, Entry.ofSingleWrite(new Sibling(REMOTE, 1, 1, Value.DELETED)));
+        node.receive(1, new Delta(List.of(new Segment(REMOTE, 0, 1, 0, 0, List.of(delete))), false));
+        assertThat(node.replica.store().tombstones()).isZero();
+        node.runFor(61 * SECOND);
+        assertThat(node.replica.store().tombstones()).isOne();
+    }
+
+    @Test
+    void aLoneProcessCountsNoRetirementWhileItMayStillGetSeeds() {
+        node.setPeers();
+        OriginLogRegistry logs = node.replica.store().logs;
+        logs.of(REMOTE).markComplete(1);
+        node.handle(new Input.Tick<>());
+        assertThat(logs.position().count()).isZero();
+        node.runFor(10 * SECOND);
+        node.handle(new Input.Tick<>());
+        assertThat(logs.position().count()).isOne();
+    }
+
+    @Test
+    void membersThatMissedACollectionDoNotAllRepeatIt() {
+        StateCluster cluster = new StateCluster(30, StateCluster.settings(INTERVAL), 1);
+        StateKey key = StateKey.shared("m", "k");
+        cluster.put(0, key, new byte[1]);
+        cluster.remove(0, key);
+        cluster.runFor(SECOND);
+        for (int i = 0; i < 20; i++)
+            cluster.nodes[i].store().collector.collect(VersionVector.of(cluster.nodes[0].sharedOrigin(), 2));
+        Set<Long> watches = new HashSet<>();
+        cluster.onSend = message -> {
+            if (message instanceof StateMessage.Watch watch) watches.add(watch.id());
+        };
+        cluster.runFor(60 * SECOND);
+        assertThat(watches).hasSize(1);
+    }
+
+    @Test
+    void peersCannotMakeANodeScanItsCountersMoreThanOnceAnInterval() {
+        var context = new ReplicaContext(
+                "a", 1, StateCluster.settings(INTERVAL), Members.random(1), new StateStore(), event -> {});
+        var counters = new CounterCompactor(context, new Watches(context, new Outbox(context, effect -> {})));
+        long noSteps = 1;
+        assertThat(counters.agrees(noSteps)).isTrue();
+        assertThat(counters.agrees(noSteps)).isFalse();
+        context.nowNanos += INTERVAL;
+        assertThat(counters.agrees(noSteps)).isTrue();
+    }
+}
