@@ -88,18 +88,13 @@ final class Proposer {
         if (other <= highestBallot) return;
         highestBallot = other;
         yields = Math.min(yields + 1, MAX_YIELD_FACTOR);
-        stop(context.nowNanos() + attemptNanos() + context.random().nextLong(YIELD_NANOS / 2, yields * YIELD_NANOS));
+        stop(context.nowNanos() + context.random().nextLong(YIELD_NANOS / 2, yields * YIELD_NANOS));
     }
 
     /** Notes a proposal that reached this node's voter. Should its proposer fail, another must finish the job. */
     void onAccept(long other, RingContext context) {
         onBallot(other, context);
-        checkNanos = Math.min(checkNanos, context.nowNanos() + attemptNanos() + YIELD_NANOS);
-    }
-
-    /** Returns how long two phases take. */
-    private long attemptNanos() {
-        return 2 * lease.roundTripNanos();
+        checkNanos = Math.min(checkNanos, context.nowNanos() + YIELD_NANOS);
     }
 
     private void stop(long untilNanos) {

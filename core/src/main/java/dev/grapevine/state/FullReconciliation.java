@@ -128,11 +128,6 @@ final class FullReconciliation {
 
     // ---- initiator ----
 
-    /** Starts a session because updates may be missing, unless the budget is low: deltas have priority. */
-    void startIfIdle(Address peer) {
-        if (outbox.hasSpareGossipBytes()) start(peer);
-    }
-
     /** Starts a session with this peer, unless one is running or the backoff has not elapsed. */
     void start(Address peer) {
         if (initiatorSession != null

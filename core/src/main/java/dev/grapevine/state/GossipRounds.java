@@ -82,12 +82,6 @@ final class GossipRounds {
         return true;
     }
 
-    /** Lets the next rounds request an origin from another peer than the one that was asked. */
-    void requestElsewhere(long origin) {
-        requestedUntilNanos.remove(origin);
-        extend(false);
-    }
-
     /** Stops requesting the node state of a non-member until membership changes. */
     void ignoreNonMember(Origin origin) {
         requestedUntilNanos.put(origin.hash(), Long.MAX_VALUE);

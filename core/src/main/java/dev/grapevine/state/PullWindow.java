@@ -25,14 +25,9 @@ final class PullWindow {
         return bytes;
     }
 
-    /** Notes that a round trip takes at most this long. */
-    void onRoundTrip(long elapsedNanos) {
-        fastestNanos = Math.min(fastestNanos, elapsedNanos);
-    }
-
     /** Adapts to a peer that took this long for this many bytes. */
     void onReply(long replyBytes, long elapsedNanos) {
-        onRoundTrip(elapsedNanos);
+        fastestNanos = Math.min(fastestNanos, elapsedNanos);
         double targetNanos = Math.max(minTargetNanos, 1.5 * fastestNanos);
         if (elapsedNanos > targetNanos) bytesPerNano *= targetNanos / elapsedNanos;
         bytesPerNano = Math.max(bytesPerNano, replyBytes / (elapsedNanos + 1.0));

@@ -92,7 +92,7 @@ final class Scuttlebutt {
         if (Arrays.equals(local, remote)) {
             // Same versions but different values: one of the two accepted a corrupt or forged message.
             boolean differs = summary.content() != 0 && contentDigest() != 0 && summary.content() != contentDigest();
-            if (differs) reconciliation.startIfIdle(from);
+            if (differs) reconciliation.start(from);
             return;
         }
         if (!summary.recent().isEmpty()) {
@@ -159,7 +159,7 @@ final class Scuttlebutt {
             OriginLog log = logs.get(entry.origin());
             long local = log == null ? 0 : log.maxVersion;
             if (entry.isSameAs(log) || refuter.refuteIfForged(entry.origin(), entry.version())) continue;
-            if (log != null && entry.version() == local && deltas.isStuck(log)) reconciliation.startIfIdle(from);
+            if (log != null && entry.version() == local && deltas.isStuck(log)) reconciliation.start(from);
             if (entry.hasNewsFor(log) && !puller.isPulling(entry.origin()) && rounds.mayRequest(entry.origin()))
                 requests.add(new OriginVersion(entry.origin(), local, 0));
         }

@@ -116,7 +116,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         limit = new SizeLimit(context);
         quotas = new Quotas(context, limit);
         reconciliation = new FullReconciliation(context, outbox, rounds, limit);
-        zoneFallback = new ZoneFallback(context, outbox, rounds);
+        zoneFallback = new ZoneFallback(context, outbox);
         puller = new DeltaPuller(context, outbox, rounds, refuter, spreader, reconciliation, zoneFallback);
         pulls = new PullResponder(context, outbox, puller);
         deltas =
@@ -386,7 +386,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 continue;
             }
             Address peer = rounds.randomPeer();
-            if (peer != null) reconciliation.startIfIdle(peer);
+            if (peer != null) reconciliation.start(peer);
             return;
         }
     }

@@ -23,14 +23,12 @@ final class ZoneFallback {
 
     private final ReplicaContext context;
     private final Outbox outbox;
-    private final GossipRounds rounds;
     private final Map<Long, Deferred> deferred = new HashMap<>(); // by origin hash; never iterated
     private final Timers<Long> timers = new Timers<>();
 
-    ZoneFallback(ReplicaContext context, Outbox outbox, GossipRounds rounds) {
+    ZoneFallback(ReplicaContext context, Outbox outbox) {
         this.context = context;
         this.outbox = outbox;
-        this.rounds = rounds;
     }
 
     /** Returns whether to fetch an origin from this peer now. */
@@ -45,7 +43,7 @@ final class ZoneFallback {
                 origin,
                 new Deferred(peer, versionOf(origin), false),
                 context.random.nextLong(MIN_INTERVALS * intervalNanos, MAX_INTERVALS * intervalNanos));
-        rounds.requestElsewhere(origin);
+
         return false;
     }
 

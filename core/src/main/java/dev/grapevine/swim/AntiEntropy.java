@@ -59,11 +59,6 @@ final class AntiEntropy {
         if (isDue || sinceSyncNanos >= FORCED_SYNC_INTERVALS * context.settings.probeIntervalNanos()) request(from);
     }
 
-    /** Compares tables with a member that has just returned, even while other updates are spreading. */
-    void onReturn(Route returned) {
-        if (context.nowNanos - lastSyncNanos >= 2 * context.settings.gossipIntervalNanos()) request(returned);
-    }
-
     /** Handles this node's admission, after which it lacks all shared state. */
     void onJoined(Route from) {
         if (!isCatchingUp() && !from.isStream())
@@ -139,7 +134,7 @@ final class AntiEntropy {
             int bucket = offset + i & buckets - 1;
             if (local[bucket] == remote[bucket]) continue;
             same = false;
-            budget -= remote[bucket] == 0 ? sendAll(bits, bucket, from) : sendSummary(bits, bucket, from);
+            budget -= sendSummary(bits, bucket, from);
         }
         if (same) context.send(from, new Message.SyncPull(new int[0]));
     }
@@ -147,17 +142,6 @@ final class AntiEntropy {
     private int[] inBucket(int bucket, int bits) {
         long from = (long) bucket << 64 - bits;
         return context.table.rowsInRange(from, from + (-1L >>> bits));
-    }
-
-    private int sendAll(int bits, int bucket, Route to) {
-        int bytes = 0;
-        for (int row : inBucket(bucket, bits)) {
-            Member member = context.table.member(row);
-            if (member.status() == Status.LEFT) continue;
-            context.send(to, new Message.MemberRecord(member));
-            bytes += MessageCodec.sizeBytes(member);
-        }
-        return bytes;
     }
 
     private int sendSummary(int bits, int bucket, Route to) {

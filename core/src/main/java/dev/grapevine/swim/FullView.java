@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Keeps every member in the table. Updates are gossiped, and failures go through SWIM's suspicion mechanism. */
 final class FullView implements ViewStrategy {
-    private static final int MAX_ALL_TO_ALL = 16; // up to this size every member may compare tables with every other
+
     private static final int LEAVE_ROUNDS = 3;
 
     private final MembershipContext context;
@@ -84,9 +84,7 @@ final class FullView implements ViewStrategy {
         // A failed member is back. If a partition healed, its whole side returns with it. In a large cluster many nodes
         // learn this at once, so only nodes whose own probe the member acked follow up.
         MemberState state = context.table.state(alive.name());
-        boolean acked = state != null && state.ackedNanos == context.nowNanos;
-        if (acked) joinHandler.onReturned(alive.member());
-        if (acked || context.table.size() <= MAX_ALL_TO_ALL) antiEntropy.onReturn(from);
+        if (state != null && state.ackedNanos == context.nowNanos) joinHandler.onReturned(alive.member());
     }
 
     @Override

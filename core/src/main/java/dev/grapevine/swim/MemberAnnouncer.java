@@ -56,7 +56,6 @@ final class MemberAnnouncer {
         if (kind != Kind.RETURNED) return;
         forward(new Announcement(kind, members, true), self, Subtree.WHOLE, children);
         for (Member member : members) context.queue.discard(member);
-        antiEntropy.startCatchUp();
     }
 
     void onAnnounce(Announce announce, Route from) {

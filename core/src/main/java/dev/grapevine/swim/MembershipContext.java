@@ -152,8 +152,7 @@ final class MembershipContext {
         lastGossipNanos = nowNanos;
 
         // A burst of updates (a mass join, a healed partition) may need several packets per round.
-        int packets =
-                Math.min(health.isOverloaded() ? 1 : MAX_PACKETS_PER_ROUND, 1 + queue.size() / UPDATES_PER_PACKET);
+        int packets = Math.min(MAX_PACKETS_PER_ROUND, 1 + queue.size() / UPDATES_PER_PACKET);
         for (Member target : gossipTargets()) effects.add(new Effect.Gossip(target.address(), packets));
         timers.set(new Timer.GossipDue(), nowNanos + health.backOff(settings.gossipIntervalNanos()));
     }

@@ -177,7 +177,7 @@ final class Prober {
             case CONFIRM, FINAL_CHECK, CHECK_CLAIM -> {
                 int reconnects = 0; // they cost one packet each
                 for (Probe probe : probes.values()) if (isReconnect(probe.purpose)) reconnects++;
-                yield reconnects + MAX_SUSPICION_PROBES / (context.health.isOverloaded() ? 4 : 1);
+                yield reconnects + MAX_SUSPICION_PROBES;
             }
             case BULK_RECONNECT -> MAX_PROBES;
             case ROUTINE, RECONNECT, NAME_CONFLICT -> Integer.MAX_VALUE; // paced by timers, or by the joiner

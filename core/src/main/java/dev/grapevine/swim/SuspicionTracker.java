@@ -263,7 +263,7 @@ final class SuspicionTracker {
     private boolean takesFinalCheck(Suspicion suspicion) {
         int live = context.table.live();
         long checkers = suspicion.isPartOfOutage ? FINAL_CHECKERS_IN_OUTAGE : FINAL_CHECKERS;
-        if (!suspicion.observations.isEmpty() || live <= Math.max(checkers, LocalHealth.SMALL_CLUSTER)) return true;
+        if (!suspicion.observations.isEmpty()) return true;
         return context.random.nextInt(live) < checkers << 2 * suspicion.skippedChecks;
     }
 

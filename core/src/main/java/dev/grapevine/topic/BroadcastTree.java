@@ -259,7 +259,6 @@ final class BroadcastTree {
         context.neighbors.remove(peer);
         context.peers.remove(peer);
         context.timers.cancel(new Timer.Retry(peer));
-        gapRepair.onPeerDown(peer);
         for (PublisherLog log : context.logs.values()) {
             log.removeLink(peer);
             if (!peer.equals(log.parent)) continue;

@@ -161,9 +161,7 @@ final class GapRepair {
         Missing entry = missing.get(id);
         if (entry == null) return;
         PublisherLog log = context.logs.get(id.publisher());
-        if (entry.announcers.isEmpty()
-                || entry.attempts >= MAX_ATTEMPTS
-                || log != null && (log.local || log.hasSeen(id.number()))) {
+        if (entry.attempts >= MAX_ATTEMPTS || log != null && (log.local || log.hasSeen(id.number()))) {
             missing.remove(id); // later announcements and comparisons can find it again
             return;
         }
@@ -293,15 +291,6 @@ final class GapRepair {
         context.timers.cancel(new BatchId(publisher, number));
         if (entry.graft) pendingGrafts.remove(publisher);
         return entry;
-    }
-
-    void onPeerDown(Address peer) {
-        missing.forEach((id, entry) -> {
-            entry.announcers.remove(peer);
-            if (!peer.equals(entry.requestedFrom)) return;
-            entry.requestedFrom = null;
-            context.timers.set(id, context.nowNanos);
-        });
     }
 
     // ---- anti-entropy

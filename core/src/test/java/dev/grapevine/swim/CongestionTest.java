@@ -6,6 +6,7 @@ import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.CloseReason;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Membership.Effect;
@@ -60,8 +61,7 @@ class CongestionTest {
         node.handle(new Input.Paused(8 * INTERVAL));
         node.runFor(INTERVAL);
         failToReach(1);
-        node.runFor(INTERVAL);
-        node.learnOf(member(2)); // it is not isolated
+        node.handle(new Input.StreamFailed(address(1), node.awaitTcpProbe(), CloseReason.TIMED_OUT));
         node.runFor(5 * INTERVAL);
         assertThat(node.status(1)).isEqualTo(Status.ALIVE);
     }
