@@ -9,7 +9,9 @@ import java.util.List;
  */
 final class FlapDamping {
     private static final int FLAPS = 3;
+    // A choice: longer catches slower flapping, but also unrelated faults.
     private static final long WINDOW_NANOS = 300_000_000_000L;
+    // A choice between moving keys less often and leaving a recovered member idle.
     private static final long MIN_HOLD_DOWN_NANOS = 60_000_000_000L;
 
     private final List<Long> flapNanos = new ArrayList<>();

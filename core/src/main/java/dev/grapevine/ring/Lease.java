@@ -12,6 +12,7 @@ import java.util.List;
  * majority of the voters then granted, so it ends before any of those voters considers it expired.
  */
 final class Lease {
+    // A quarter of the shortest lease, and about a round trip between continents.
     static final long RETRY_NANOS = 250_000_000;
 
     /** A renewal in flight. */

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * otherwise, in a large ring, {@link RenewalRelay}; {@link Recovery} while there is no quorum. With an arbiter, a voter also holds a {@link TermLease}.
  */
 final class LeaseCoordination implements Coordination {
+    // Below Lease.RETRY_NANOS: the replies to one renewal share a fetch, and the next renewal can repeat it.
     private static final long FETCH_INTERVAL_NANOS = 100_000_000;
 
     private static final int MEMBERS_PER_POLL = 25; // larger rings without a quorum read the arbiter less often

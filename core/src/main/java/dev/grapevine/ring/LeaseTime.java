@@ -7,10 +7,10 @@ public record LeaseTime(int millis) {
     /** The shortest lease, which leaves time for two retries of a renewal. */
     public static final int MIN_MILLIS = 1_000;
 
-    /** The longest lease. */
+    /** The longest lease. A choice: a failover takes as long. */
     public static final int MAX_MILLIS = 300_000;
 
-    /** Four seconds. */
+    /** With drift and a round of Paxos, this keeps the 6 s of the guarantee crash-failover. */
     public static final LeaseTime DEFAULT = new LeaseTime(4_000);
 
     /** Returns how long to wait for the end of another's period, whose clock may run up to 10 % slower. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A ring that this node has opened: follows the member list, runs the {@link Coordination} and publishes its outcome. */
 final class LocalRing {
-    /** Reading copies lists of N references, so a burst of changes is read at once. That bounds the share of CPU time. */
+    /** Reading takes O(N) time, so a burst of changes is read at once. A choice between CPU time and delay. */
     private static final long READ_NANOS_PER_MEMBER = 250_000;
 
     private final String name;

@@ -5,7 +5,9 @@ package dev.grapevine.ring;
  * looks sound until its dead members are found out, yet some keys are hardly ever served.
  */
 final class OutageSeries {
-    private static final long MIN_LENGTH_NANOS = 20_000_000_000L; // longer than any single failover
+    // Longer than any single failover, and within the 30 s of the guarantee failures-are-reported.
+    private static final long MIN_LENGTH_NANOS = 20_000_000_000L;
+    // Just over the default lease, for which a dead member may go unnoticed.
     private static final long MAX_GAP_NANOS = 5_000_000_000L;
 
     private long firstNanos;

@@ -33,19 +33,23 @@ import java.util.TreeSet;
 final class PeerCoordination implements Coordination {
     private static final long MS = 1_000_000;
 
-    /** A node that has not run for this long may have been replaced, so it claims its slots again. */
+    /** A node that has not run for this long claims its slots again. A choice: about the fastest failure detection. */
     private static final long VALID_NANOS = 1_500 * MS;
 
-    private static final long REFRESH_NANOS = 500 * MS;
+    private static final long REFRESH_NANOS = VALID_NANOS / 3; // so that a pause of under a second costs no keys
 
-    /** How long the first member of a ring waits for announcements of others that may be on their way. */
-    private static final long SETTLE_NANOS = 1_000 * MS;
+    /** How long announcements of others may be on their way: five rounds of gossip on a LAN. */
+    static final long SETTLE_NANOS = 1_000 * MS;
 
+    // A round of gossip on a LAN, after which the member lists may agree.
     private static final long RETRY_NANOS = 200 * MS;
-    private static final long RETRY_NANOS_PER_MEMBER = 2 * MS; // announcements take longer to reach a large ring
+    // Announcements take longer to reach a large ring. A choice: at most 500 claims a second.
+    static final long RETRY_NANOS_PER_MEMBER = 2 * MS;
+    // A choice between traffic to a silent member and the delay once it is back.
     private static final int MAX_RETRY_INTERVALS = 8;
     private static final int CLAIMS_BEFORE_WARNING = 4;
-    private static final long ACQUIRE_INTERVAL_NANOS = 50 * MS; // batches the grants of a large ring
+    // Batches the grants of a large ring, for a twentieth of the guarantee join-handoff.
+    private static final long ACQUIRE_INTERVAL_NANOS = 50 * MS;
 
     /** A grant from this process of a member. */
     private record Granted(long generation, boolean isEstablished, Slots releasing) {}

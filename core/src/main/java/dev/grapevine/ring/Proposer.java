@@ -27,10 +27,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class Proposer {
     private static final long MS = 1_000_000;
+    // A choice: reports that one event causes on a LAN share an epoch.
     private static final long BATCH_NANOS = 10 * MS;
-    private static final long BATCH_NANOS_PER_ENTRY = MS / 2; // every change costs each member O(N) time
+    // Every change costs each member O(N) time. A choice: two changes a second at a thousand members.
+    private static final long BATCH_NANOS_PER_ENTRY = MS / 2;
+    // A choice: above the timers' jitter, and a fifth of the guarantee leave-handoff.
     private static final long STAGGER_NANOS = 100 * MS;
-    private static final long YIELD_NANOS = 500 * MS; // time for another proposer to finish; grows while they duel
+    // Time for another proposer to retry each phase once; grows while they duel.
+    private static final long YIELD_NANOS = 2 * Lease.RETRY_NANOS;
     private static final int MAX_YIELD_FACTOR = 4;
 
     private final Configuration current;

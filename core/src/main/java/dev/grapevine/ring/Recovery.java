@@ -37,8 +37,10 @@ final class Recovery {
     static final long EPOCH_MARGIN = 1 << 20;
 
     private static final long EPOCHS_PER_MILLI = 1_000;
-    private static final long STAGGER_NANOS = 1_000 * MS; // the first member's turn comes after one such wait
-    private static final long POLL_TIMEOUT_NANOS = 2_000 * MS; // slower members could hardly keep a lease
+    // The first member's turn comes after one such wait.
+    private static final long STAGGER_NANOS = PeerCoordination.SETTLE_NANOS;
+    // Half the default lease: slower members could hardly keep one.
+    private static final long POLL_TIMEOUT_NANOS = 2_000 * MS;
 
     private enum Phase {
         IDLE,

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Reports how many members have all of this node's writes, and the age of the oldest that one of them lacks. */
 final class ConvergenceTracker {
     private static final int MAX_UNREPLICATED = 4096;
+    // Prometheus' default scrape interval, so that tracking lasts from one reading to the next.
     private static final long TRACKING_NANOS = 60_000_000_000L;
 
     private record UnreplicatedWrite(Origin origin, long version, long nanos) {}

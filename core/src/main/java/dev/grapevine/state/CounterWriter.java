@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 /** Applies this node's changes of counters, each to the {@linkplain CounterRun run} that it has open. */
 final class CounterWriter {
     private static final int MAX_CACHED = 1024;
+    // About the time that others need to declare a paused member failed and to agree on a fold.
     private static final long LONG_PAUSE_NANOS = 10_000_000_000L;
 
     private final ReplicaContext context;

@@ -129,7 +129,7 @@ final class DeltaExchange {
 
     /** Returns whether the log may have a gap that ordinary gossip will not fill. */
     boolean isStuck(OriginLog log) {
-        long timeoutNanos = 10 * context.settings.intervalNanos();
+        long timeoutNanos = 2 * Followers.SILENT_INTERVALS * context.settings.intervalNanos(); // two pulls
         // A large transfer is in progress. A full reconciliation now would send it twice.
         if (context.nowNanos - truncatedNanos <= timeoutNanos) return false;
         // While this origin's updates still arrive, they usually fill the gap.

@@ -23,9 +23,10 @@ import java.util.function.Predicate;
 final class DeltaPuller {
     private static final int MAX_SOURCES = 32;
     private static final int MAX_ORIGINS = 4096; // per source
-    private static final int TIMEOUT_INTERVALS = 5;
-    private static final int KEEPALIVE_INTERVALS = 3; // before the writer takes this node for silent
-    private static final int MAX_TIMEOUT_INTERVALS = 4 * TIMEOUT_INTERVALS;
+    // After a held pull is answered, and before the writer takes this node for silent.
+    private static final int KEEPALIVE_INTERVALS = PullResponder.HOLD_INTERVALS + 1;
+    // A choice: more suits slower links, and leaves a dead source later.
+    private static final int MAX_TIMEOUT_INTERVALS = 4 * Followers.SILENT_INTERVALS;
 
     /** A peer that this node pulls from. Exactly one pull is outstanding. */
     private final class Source {
@@ -157,7 +158,7 @@ final class DeltaPuller {
     }
 
     private void restartTimeout(Source source) {
-        long timeoutNanos = Backoff.delay(TIMEOUT_INTERVALS, missedReplies, MAX_TIMEOUT_INTERVALS)
+        long timeoutNanos = Backoff.delay(Followers.SILENT_INTERVALS, missedReplies, MAX_TIMEOUT_INTERVALS)
                 * context.settings.intervalNanos();
         source.deadlineNanos = context.nowNanos + timeoutNanos + 2 * source.lastReplyNanos;
     }

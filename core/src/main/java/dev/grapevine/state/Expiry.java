@@ -17,8 +17,11 @@ import java.util.function.Predicate;
  */
 final class Expiry {
     private static final int MAX_KEYS_PER_INPUT = 1_000; // so that probes are answered in between
-    private static final long MAX_SLEEP_MILLIS = 1_000; // the wall clock may step meanwhile
-    private static final long JITTER_MILLIS = 100; // between the wall clock and the monotonic one
+    // A choice: how late a value may be hidden after a step of the wall clock.
+    private static final long MAX_SLEEP_MILLIS = 1_000;
+    // A choice: the two clocks may differ by this much without a step.
+    private static final long JITTER_MILLIS = 100;
+    // A choice: far more than the writer's purge takes to spread. Waiting costs only memory.
     private static final long TAKEOVER_NANOS = 10_000_000_000L;
 
     private final ReplicaContext context;

@@ -20,7 +20,9 @@ import java.util.function.Supplier;
  */
 final class Followers {
     private static final int MAX_FOLLOWERS = 64;
-    private static final int SILENT_INTERVALS = 5;
+    // More than two held pulls. Then either end of a stream gives up on the other.
+    static final int SILENT_INTERVALS = 2 * PullResponder.HOLD_INTERVALS + 1;
+    // A choice, the same as for topics: it outlasts a long GC pause, and bounds a writer's stall.
     static final long MAX_SLOW_NANOS = 10_000_000_000L;
 
     private enum State {

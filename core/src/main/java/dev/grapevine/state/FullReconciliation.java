@@ -39,7 +39,9 @@ final class FullReconciliation {
     private static final int MAX_CHANGED_KEYS = 4096; // keys that may change on either side during a session
     private static final int MAX_RESPONDER_SESSIONS = 64;
     private static final int MAX_MESSAGES_PER_INPUT = 8;
+    // A choice between the cost of futile sessions and the delay of one that would succeed.
     private static final int MAX_BACKOFF_INTERVALS = 64;
+    // A choice: more suits lossier links, and leaves a dead peer later.
     private static final int MAX_TIMEOUT_FACTOR = 8;
 
     private final class InitiatorSession {

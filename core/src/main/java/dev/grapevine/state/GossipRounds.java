@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The schedule of anti-entropy: how long rounds go on, which origins they mention, and which they may request. */
 final class GossipRounds {
+    // Each round of pull squares the share of members that lack an update (Demers et al. 1987).
     private static final int REPAIR_ROUNDS = 3;
     private static final int MAX_RECENT = 128; // about what a datagram holds
     private static final int MAX_TRACKED_REQUESTS = 100_000;
@@ -64,7 +65,7 @@ final class GossipRounds {
     }
 
     private boolean isRecent(OriginLog log) {
-        return log.changedNanos >= context.nowNanos - 4 * intervalNanos;
+        return log.changedNanos >= context.nowNanos - (REPAIR_ROUNDS + 1) * intervalNanos;
     }
 
     /** Returns the logs that have changed lately, newest first. */
@@ -78,7 +79,7 @@ final class GossipRounds {
     boolean mayRequest(long origin) {
         if (context.nowNanos < requestedUntilNanos.getOrDefault(origin, Long.MIN_VALUE)) return false;
         if (requestedUntilNanos.size() > MAX_TRACKED_REQUESTS) requestedUntilNanos.clear();
-        requestedUntilNanos.put(origin, context.nowNanos + 2 * intervalNanos);
+        requestedUntilNanos.put(origin, context.nowNanos + PullResponder.HOLD_INTERVALS * intervalNanos);
         return true;
     }
 

@@ -13,9 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class HistoryGuard {
     // The horizon advances no faster, so that many members that end at once do not outdate one that is briefly away.
+    // A choice: 400 steps give it 13 minutes.
     private static final long NANOS_PER_STEP = 2_000_000_000L;
+    // A choice: time for an application to name its seeds, and for the join.
     private static final long STARTUP_NANOS = 10_000_000_000L;
-    private static final int LAG_INTERVALS = 10; // members see a retirement at slightly different times
+    // Members see a retirement up to log2 N rounds apart; this covers a thousand.
+    private static final int LAG_INTERVALS = 10;
 
     private final ReplicaContext context;
     private final OriginLogRegistry logs;

@@ -8,6 +8,7 @@ package dev.grapevine.state;
  * vector of such a write still orders it after the writes that its author had read.
  */
 final class HybridClock {
+    // A choice: far above the error of NTP, and far below that of a wrong time zone.
     private static final long MAX_DRIFT_MILLIS = 60_000;
 
     private long wallMillis;

@@ -12,10 +12,12 @@ import java.util.Map;
  * different time, so that usually only one does. The deletes that expired values leave ({@link Expiry}) end in the same way.
  */
 final class LwwTombstones {
-    static final long GRACE_NANOS = 600_000_000_000L;
-    private static final long CATCH_UP_NANOS = 60_000_000_000L; // for the writes of a member that has returned
+    static final long GRACE_NANOS = 600_000_000_000L; // the bound of the guarantee members-converge
+    // For the writes of a member that has returned: above the 35 s that the guarantees allow them.
+    static final long CATCH_UP_NANOS = 60_000_000_000L;
     static final int MAX_TOMBSTONES = 100_000;
     private static final int SPARE_TOMBSTONES = 25_000; // the other members wait this much longer than the first
+    // A choice: at most 100,000 deletes a second, with other inputs in between.
     private static final long BATCH_PAUSE_NANOS = 10_000_000;
     private static final int BATCH_SIZE = 1_000;
 

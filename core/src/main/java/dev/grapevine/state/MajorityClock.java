@@ -7,6 +7,7 @@ import java.util.List;
 /** Finds a time that the wall clocks of most of a few members have passed, so that one wrong clock decides nothing. */
 final class MajorityClock {
     private static final int PEERS = 4;
+    // Twice the longest sleep of Expiry, which therefore reads each round's result.
     private static final long ROUND_NANOS = 2_000_000_000L;
 
     private final ReplicaContext context;

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * then archived: only its progress is kept ({@link RetiredOrigins}), to recognize stale copies that a member brings back after a long outage.
  */
 final class OriginLogRegistry {
-    private static final long ARCHIVE_DELAY_NANOS =
-            60_000_000_000L; // by then, all members have pruned the origin from their vectors
+    // By then, all members have pruned the origin from their vectors.
+    private static final long ARCHIVE_DELAY_NANOS = LwwTombstones.CATCH_UP_NANOS;
 
     static final int MAX_BUCKETS = 256;
 

@@ -20,7 +20,7 @@ import java.util.Objects;
  */
 final class PullResponder {
     private static final int MAX_WAITING = 256;
-    private static final int HOLD_INTERVALS = 2;
+    static final int HOLD_INTERVALS = 2; // outlasts a stream, which ends after one interval without writes
     private static final int STEP_BYTES = 64 << 10;
     private static final int MAX_STEPS_PER_INPUT = 8;
 

@@ -22,6 +22,7 @@ public final class Quotas {
     private static final int SIZE_FACTOR = 4;
     private static final int COUNT_FACTOR = 2;
     private static final int MAX_REJECTIONS = 8;
+    // Prometheus' default scrape interval, so that monitoring sees each rejection.
     private static final long REJECTION_NANOS = 60_000_000_000L;
     private static final int FULL_SHARE = 100; // a collection that cannot grow by a hundredth is full
 

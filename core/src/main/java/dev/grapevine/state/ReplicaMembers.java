@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The member list as replicated state sees it, and which origins belong to running processes. */
 final class ReplicaMembers {
+    // Documented for replicatedToAll: failures this close together may be one partition.
     private static final long SETTLE_NANOS = 20_000_000_000L;
 
     /** The shared origin of a member's process. */

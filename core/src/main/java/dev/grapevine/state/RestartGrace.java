@@ -10,7 +10,8 @@ import java.util.TreeMap;
  * all of it has arrived, the old values stay, so that readers see no gap.
  */
 final class RestartGrace {
-    private static final int GRACE_INTERVALS = 50; // gossip intervals without any node state from the new process
+    // Without any node state from the new process. A choice between a gap and stale values.
+    private static final int GRACE_INTERVALS = 50;
 
     private final ReplicaContext context;
     private final TreeMap<Origin, Long> ended = new TreeMap<>(); // origins of ended processes, and when they ended

@@ -69,7 +69,7 @@ public record StateSettings(long intervalNanos, long heartbeatNanos, long bytesP
         return "write queue is full, the limit is " + writeQueueBytes() + " bytes: wait for earlier writes to complete";
     }
 
-    /** Returns the interval of tombstone collection. */
+    /** Returns the interval of tombstone collection: about the time that a delete takes to reach all members. */
     long collectNanos() {
         return Math.max(2_000_000_000L, 10 * intervalNanos);
     }

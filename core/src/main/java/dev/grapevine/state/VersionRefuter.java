@@ -5,6 +5,7 @@ import dev.grapevine.internal.Backoff;
 /** Refutes claims of versions that this node never wrote, because of which all nodes would ignore its next writes. */
 final class VersionRefuter {
     private static final long MAX_REFUTED_VERSION = 1L << 56; // leaves ample room below MAX_VERSION
+    // A choice between the rewrites that a forger can cause and the time for which it hides writes.
     private static final long MAX_BACKOFF_NANOS = 60_000_000_000L;
 
     private final ReplicaContext context;

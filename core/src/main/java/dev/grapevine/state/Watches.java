@@ -26,8 +26,11 @@ import org.jspecify.annotations.Nullable;
 final class Watches {
 
     private static final int MAX_RELAYED = 1024;
+    // A choice between traffic to a silent member and the delay once it is back.
     private static final int MAX_RETRY_INTERVALS = 10;
+    // The first failures are likelier to be lost packets than a silent member.
     private static final long RETRIES_WITHOUT_BACKOFF = 2;
+    // Only frees memory: any time well above the owner's longest retry will do.
     private static final long RELAY_TTL_NANOS = 60_000_000_000L;
 
     /** A watch that this node has started. */
@@ -104,7 +107,10 @@ final class Watches {
         long timeoutNanos = Math.max(
                 4 * roundTripNanos,
                 deferred.isEmpty()
-                        ? Backoff.delay(intervalNanos, watch.retries - RETRIES_WITHOUT_BACKOFF, 16 * intervalNanos)
+                        ? Backoff.delay(
+                                intervalNanos,
+                                watch.retries - RETRIES_WITHOUT_BACKOFF,
+                                MAX_RETRY_INTERVALS * intervalNanos)
                         : intervalNanos / 4);
         LiveView view = context.view;
         watch.acks.set(view.selfIndex());

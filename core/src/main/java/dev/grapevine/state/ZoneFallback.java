@@ -13,9 +13,10 @@ import java.util.function.LongPredicate;
  * other zone is asked again if they do not begin to arrive. Delays are random, so that one member fetches for its zone.
  */
 final class ZoneFallback {
+    // Two intervals until another peer may be asked, and up to four more so that one member goes first.
     private static final int MIN_INTERVALS = 2;
     private static final int MAX_INTERVALS = 6;
-    private static final int ADMITTED_INTERVALS = 25;
+    private static final int ADMITTED_INTERVALS = 25; // above the longest timeout of a pull
     private static final int MAX_ORIGINS = 4096;
 
     /** A peer had more of an origin than this node's {@code version}. */

@@ -18,7 +18,8 @@ final class AntiEntropy {
     private static final int MAX_REQUESTS_PER_INTERVAL = 64;
     private static final int MAX_RESPONSE_BYTES = 11_200; // per response: eight packets
     private static final int CATCH_UP_PROBES = 12; // maximum probes in one catch-up burst
-    private static final int FORCED_SYNC_INTERVALS = 10; // after this long, compare even while updates are spreading
+    // Then tables are compared even while updates spread. A choice: less fetches what gossip would bring.
+    private static final int FORCED_SYNC_INTERVALS = 10;
 
     private final MembershipContext context;
     private final MemberList memberList;

@@ -16,7 +16,7 @@ import java.util.Set;
  * since a force-deleted pod may run on. Like any member that left, such a process can refute it and return.
  */
 final class Departures {
-    /** A member that runs unlisted for longer is no deleted pod that is shutting down. */
+    /** Twice Kubernetes' default grace period: a member that runs unlisted for longer is not shutting down. */
     private static final long MAX_TERMINATION_NANOS = 60_000_000_000L;
 
     private final MembershipContext context;

@@ -16,19 +16,21 @@ import java.util.LinkedHashMap;
  */
 final class FlapDamper {
     private static final int MAX_FAILURES = 3; // within FAILURE_WINDOW_INTERVALS
+    // A choice: longer catches slower flapping, but also unrelated faults.
     private static final int FAILURE_WINDOW_INTERVALS = 300;
-    private static final int SAME_FAILURE_INTERVALS = 5; // both sides of a healed partition may report one failure
-    private static final int MAX_REFUTATIONS = 3; // within REFUTATION_WINDOW_INTERVALS
-    private static final int REFUTATION_WINDOW_INTERVALS = 30;
+    // Time for gossip to spread: both sides of a healed partition may report one failure.
+    private static final int SAME_FAILURE_INTERVALS = 5;
+    private static final int MAX_REFUTATIONS = 3; // within SuspicionTracker.FLAKY_WINDOW_INTERVALS
     private static final int MAX_HISTORY = 16;
     private static final int HOLD_DOWN_INTERVALS = 20; // so that a member is back within 30 s of its fault's end
 
     private static final int HOLD_DOWN_ACKS =
             20; // elapsed time alone is weak evidence, because a degraded node probes rarely
-    private static final int MAX_HOLD_DOWN_INTERVALS = 16 * HOLD_DOWN_INTERVALS;
+    private static final int MAX_HOLD_DOWN_INTERVALS = 16 * HOLD_DOWN_INTERVALS; // about the failure window
     private static final int MAX_HOLD_DOWNS = 10; // after this many hold-down times the node rejoins regardless
     private static final int PARTITION_MEMBERS =
             3; // with fewer, a few degraded nodes could look like a partition to each other
+    // A choice: longer excuses more of a flapping network, but also of a degraded node.
     private static final int PARTITION_WINDOW_INTERVALS = 120;
 
     private final MembershipContext context;
@@ -56,12 +58,12 @@ final class FlapDamper {
             return true;
         }
         if (context.nowNanos - quarantinedNanos > 2 * MAX_HOLD_DOWNS * holdDownNanos()) relapses = 0;
-        if (status == Status.SUSPECT) addNow(refutations, REFUTATION_WINDOW_INTERVALS);
+        if (status == Status.SUSPECT) addNow(refutations, SuspicionTracker.FLAKY_WINDOW_INTERVALS);
         if (status != Status.FAILED) return false;
         if (!failedWithin(SAME_FAILURE_INTERVALS)) addNow(failures, FAILURE_WINDOW_INTERVALS);
         // Our probes may succeed although our advertised address is unreachable. This many failures are proof enough.
         if (failures.size() >= 2 * MAX_FAILURES) health.markDegraded();
-        prune(refutations, REFUTATION_WINDOW_INTERVALS);
+        prune(refutations, SuspicionTracker.FLAKY_WINDOW_INTERVALS);
         boolean flapping = failures.size() >= MAX_FAILURES || refutations.size() >= MAX_REFUTATIONS;
         if (!flapping || context.nowNanos - health.degradedNanos() >= holdDownNanos()) return false;
         quarantined = true;

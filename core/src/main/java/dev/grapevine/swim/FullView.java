@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Keeps every member in the table. Updates are gossiped, and failures go through SWIM's suspicion mechanism. */
 final class FullView implements ViewStrategy {
 
+    // At a fanout of 3, about the retransmit limit of a small cluster. The receivers gossip it on.
     private static final int LEAVE_ROUNDS = 3;
 
     private final MembershipContext context;

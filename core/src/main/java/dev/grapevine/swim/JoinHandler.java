@@ -25,6 +25,7 @@ import java.util.Map;
 final class JoinHandler {
     private static final int MIN_JOIN_GROUP = 3; // smaller groups are admitted one by one
     private static final int MIN_RETURN_GROUP = 8; // fewer are left to gossip
+    // Four gossip intervals, so that a joiner waits less than the seed retry interval.
     private static final int MAX_GROUP_BACKOFF_FACTOR = 16;
     private static final int MAX_BATCH = 50_000;
 
@@ -134,6 +135,7 @@ final class JoinHandler {
         } else {
             boolean isSmallCluster = context.table.live() <= MemberAnnouncer.SMALL_CLUSTER;
             boolean massJoin = !isSmallCluster || lastGroupAdmittedNanos == lastAdmittedNanos;
+            // Choices: on a LAN, joins within 1 ms start a group, and those within 50 ms continue a mass join.
             long dueNanos = lastAdmittedNanos + context.settings.gossipIntervalNanos() / (massJoin ? 4 : 200);
             if (!isSmallCluster || context.nowNanos < dueNanos || batches.containsKey(Kind.JOINED)) {
                 addToBatch(Kind.JOINED, joiner, dueNanos);

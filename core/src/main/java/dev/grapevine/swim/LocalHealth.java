@@ -13,12 +13,13 @@ final class LocalHealth {
     /** Up to this size, suspicions cause too little traffic to sustain an overload. */
     static final int SMALL_CLUSTER = 8;
 
-    private static final int REFUTATION_LEAK_INTERVALS = 10; // one refutation is forgotten in this time
     private static final int TOLERATED_REFUTATIONS = 2;
     private static final int MAX_REFUTATIONS = 8;
     private static final int MAX_HEALTHY_SCORE = 2;
-    private static final int DEGRADED_INTERVALS = 10; // how long the node counts as degraded after a symptom
+    // How long a symptom counts against a member: just over the longest time between two of its probes.
+    static final int DEGRADED_INTERVALS = 10;
     private static final int MIN_SELF_PRESERVATION_SUSPECTS = 8; // a small cluster may lose a third in one crash
+    // A connected node gets a ping and an ack per interval, so loss does not explain this silence.
     private static final int ISOLATION_INTERVALS = 3;
     private static final int ISOLATION_PROBES = 2;
 
@@ -111,7 +112,7 @@ final class LocalHealth {
     }
 
     private long refutationLeakNanos() {
-        return REFUTATION_LEAK_INTERVALS * context.settings.probeIntervalNanos();
+        return DEGRADED_INTERVALS * context.settings.probeIntervalNanos();
     }
 
     /** Records a failure that was probably caused by this node's own host or network. */
@@ -225,6 +226,7 @@ final class LocalHealth {
     boolean maySuspect(long sinceNanos) {
         if (!context.view().needsAgreement()) return true;
         int otherPeers = context.table.live() - 2;
+        // A choice: the more peers, the less likely that all have failed.
         long maxSilenceNanos = context.settings.probeIntervalNanos() * Math.min(60, 5L * otherPeers);
         return otherPeers <= 0
                 || lastReceivedNanos >= sinceNanos
@@ -238,6 +240,7 @@ final class LocalHealth {
     long failureDelayNanos() {
         if (selfPreserving) return context.settings.selfPreservationWindowNanos();
         long interval = context.settings.probeIntervalNanos();
+        // Two probes and their timeout.
         return maySuspect(context.nowNanos - 5 * interval / 2) ? 0 : context.jittered(interval);
     }
 

@@ -21,15 +21,18 @@ import org.jspecify.annotations.Nullable;
  * reports the conflict, and retries its join until the name is free.
  */
 final class LocalMember {
-    private static final long WINNER_BONUS_MILLIS =
-            60_000; // added by the winner, so that both sides agree on which is older
+    // Added by the winner. It exceeds a packet's delay, so that both sides agree on which is older.
+    private static final long WINNER_BONUS_MILLIS = 60_000;
     static final long HAS_PEERS_BONUS_MILLIS =
             1L << 38; // a node that has peers always counts as older than one that has none
 
     private static final int MAX_KNOWN_PEERS = 16;
+    // A choice: time for the claims of the other side to arrive after a short partition.
     private static final int PARTITION_WINDOW_INTERVALS = 30;
-    private static final int PAUSE_WINDOW_INTERVALS = 10; // more frequent pauses count as flapping
-    private static final int CONFLICT_TIMEOUT_INTERVALS = 60; // until a silent holder of our name counts as gone
+    // More frequent pauses count as flapping.
+    private static final int PAUSE_WINDOW_INTERVALS = LocalHealth.DEGRADED_INTERVALS;
+    // Until a silent holder of our name counts as gone: several joins at the backoff of a lone node.
+    private static final int CONFLICT_TIMEOUT_INTERVALS = 60;
 
     private final MembershipContext context;
     private final MemberList memberList;

@@ -32,7 +32,8 @@ final class MemberAnnouncer {
     private static final int FIRST_SEQUENCE = 1 << 14; // above those of probes
     private static final int SEQUENCES = 3 << 14;
     private static final int MAX_PENDING = 64;
-    private static final int MAX_AGE_ROUNDS = 10; // gossip rounds; older announcements are not forwarded
+    // Older announcements are replays. A choice: far more than a tree takes, in gossip intervals.
+    private static final int MAX_AGE_ROUNDS = 10;
 
     private final MembershipContext context;
     private final MemberList memberList;

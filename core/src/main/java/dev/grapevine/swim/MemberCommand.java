@@ -23,7 +23,7 @@ public sealed interface MemberCommand extends Command {
      * @param coldStartTimeoutNanos how long seeds may then stay silent before they count as down
      */
     record ExpectSeeds(long coldStartTimeoutNanos) implements MemberCommand {
-        /** The timeout of a node that never gets this command. */
+        /** The timeout of a node that never gets this command: ten attempts or more at each seed, on a LAN. */
         public static final long DEFAULT_TIMEOUT_NANOS = 20_000_000_000L;
     }
 

@@ -22,10 +22,11 @@ import org.jspecify.annotations.Nullable;
 final class MemberList {
     private static final int MAX_FAILED = 10_000; // beyond this, the longest-failed member is reaped
     private static final int MAX_TOMBSTONES = 1_000; // tombstones kept after a member was reaped
-    private static final long MIN_TOMBSTONE_NANOS = 86_400_000_000_000L; // a suspended node reaps nobody
+    // A choice: a day covers a host that is suspended overnight, and reaps nobody meanwhile.
+    private static final long MIN_TOMBSTONE_NANOS = 86_400_000_000_000L;
     private static final int MAX_HISTORIES = 64; // of members that are alive; the others keep theirs
     private static final int PHI_OBSERVERS = 3; // nodes that probe each member, with phi accrual
-    private static final long MAX_RECONNECT_NANOS = 30_000_000_000L;
+    private static final long MAX_RECONNECT_NANOS = 30_000_000_000L; // Serf's ReconnectInterval
 
     private record Tombstone(Member member, long sinceNanos) {}
 
@@ -330,6 +331,7 @@ final class MemberList {
     }
 
     private long reconnectIntervalNanos(long ageNanos) {
+        // A choice: noticing its end prolongs an outage by 5 %.
         return Math.max(context.settings.probeIntervalNanos() / 2, Math.min(MAX_RECONNECT_NANOS, ageNanos / 20));
     }
 

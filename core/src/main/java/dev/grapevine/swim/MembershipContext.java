@@ -22,6 +22,7 @@ final class MembershipContext {
     private static final int MAX_PACKETS_PER_ROUND = 12;
     private static final int UPDATES_PER_PACKET = 25;
     private static final int SHORT_QUEUE_SIZE = 4;
+    // About as long as an update spreads: log2 N rounds in the largest clusters.
     private static final int BURST_ROUNDS = 16;
     private static final int CANDIDATES_PER_TARGET = 4;
 

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * without a suspicion, because nodes need not agree on its status.
  */
 final class PartialView implements ViewStrategy {
+    // A choice: less keeps the passive view fresher, for more idle traffic.
     private static final int SHUFFLE_INTERVALS = 10;
     private static final int MAX_LOST_NEIGHBORS = 16;
     private static final int PASSIVE_PROBE_SEQUENCE = 0xFFFF; // above those of the prober

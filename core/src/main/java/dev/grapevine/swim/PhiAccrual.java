@@ -12,7 +12,8 @@ import java.util.Locale;
 final class PhiAccrual {
     private static final double LN_10 = Math.log(10);
     private static final int EWMA_WINDOW = 50; // EWMA: a sample's weight falls to a third after this many responses
-    private static final int OUTAGE_INTERVALS = 5; // a longer silence is an outage, not a slow response
+    // A longer silence is an outage, not a slow response.
+    private static final int OUTAGE_INTERVALS = SuspicionTracker.BUSY_GRACE_INTERVALS;
     private static final int MIN_MEAN_DIVISOR = 20; // the mean is at least the probe interval divided by this
 
     private final MembershipSettings settings;

@@ -510,6 +510,7 @@ final class Prober {
         // Whoever has an unknown address may belong to another cluster, and would answer with its identity.
         if (target != null || !context.view().needsAgreement())
             context.send(request.address(), new Message.Ping(relaySequence, request.target(), 0));
+        // At 80 % of the timeout, as in Lifeguard.
         context.timers.set(new Timer.RelayNack(relaySequence), context.nowNanos + timeout * 4 / 5);
     }
 

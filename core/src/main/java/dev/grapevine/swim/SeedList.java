@@ -45,11 +45,12 @@ final class SeedList {
         }
     }
 
+    // Choices between idle traffic and the time to find a seed: on a LAN, 64 s, 8 s and 2 s.
     private static final int MAX_BACKOFF_FACTOR = 64;
     private static final int MAX_BACKOFF_FACTOR_ALONE = 8;
     private static final int MAX_BACKOFF_FACTOR_STARTING = 2;
-    private static final int MISMATCH_RETRIES =
-            20; // retry intervals for which a seed that rejected this node counts as running
+    // A seed that has rejected this node counts as running for ten more attempts.
+    private static final int MISMATCH_RETRIES = 10 * MAX_BACKOFF_FACTOR_STARTING;
     static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
     static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
 

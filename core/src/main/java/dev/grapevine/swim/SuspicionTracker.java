@@ -27,16 +27,19 @@ final class SuspicionTracker {
     /** The start of a suspicion; {@code reliable} if the reporter was healthy then. */
     private record SuspicionStart(long atNanos, MemberState suspect, String reporter, boolean reliable) {}
 
-    private static final int FLAKY_WINDOW_INTERVALS = 30;
+    // A member is probed once per interval, so a flaky one fails a tenth of its probes or more.
+    static final int FLAKY_WINDOW_INTERVALS = 30;
     private static final int FLAKY_REPORTERS = 4; // distinct reporters, each in a separate suspicion
     private static final int FLAKY_MIN_MEMBERS = 8; // in smaller clusters reporters are not independent
+    // With the least jitter, still the two intervals that a full probe may take.
     private static final int SKIPPED_CHECK_INTERVALS = 4;
     private static final int MAX_RECENT = 1 << 16;
     private static final int MASS_FAILURE_SUSPECTS = 32; // within the self-preservation window
     private static final int MASS_FAILURE_WAKEUPS = 4; // per probe interval
     private static final int FINAL_CHECKERS = 2; // in the whole cluster, at first
     private static final int FINAL_CHECKERS_IN_OUTAGE = 32;
-    private static final int BUSY_GRACE_INTERVALS = 5; // minimum time for an overloaded process to refute
+    // For an overloaded process to refute. A choice: more tolerates longer pauses, and finds a hang later.
+    static final int BUSY_GRACE_INTERVALS = 5;
 
     /** Probes the suspects. */
     final Prober prober;
@@ -130,7 +133,8 @@ final class SuspicionTracker {
         if (row < 0) return true; // an unknown reporter counts
         return row != context.self.row
                 && context.table.member(row).status() == Status.ALIVE
-                && context.nowNanos - context.table.refutedNanos(row) > 10 * context.settings.probeIntervalNanos();
+                && context.nowNanos - context.table.refutedNanos(row)
+                        > LocalHealth.DEGRADED_INTERVALS * context.settings.probeIntervalNanos();
     }
 
     /** Returns the table's instance of a name, so that a message's copy need not be kept. */

@@ -20,7 +20,6 @@ final class Backfill {
     private static final int MAX_REQUESTED_BYTES = PeerLink.WINDOW_BYTES / 2;
     private static final int RANDOM_SOURCES = 16;
     private static final int MAX_TIMEOUTS = 4; // per source, unless it is the publisher
-    private static final long NANOS_PER_BYTE = 4_000;
 
     private record Source(Address address, int timeouts) {}
 
@@ -113,7 +112,7 @@ final class Backfill {
         long number = request.batch.data.number();
         context.send(next.address, new TopicMessage.Want(log.key, number, number, false));
         long timeoutNanos = context.retryTimeout(context.settings.ackTimeoutNanos(), next.timeouts);
-        request.dueNanos = context.nowNanos + timeoutNanos + queuedBytes * NANOS_PER_BYTE;
+        request.dueNanos = context.nowNanos + timeoutNanos + queuedBytes * PeerLink.NANOS_PER_BYTE;
         return true;
     }
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Maintains one broadcast tree per publisher: forwards batches along it, and grafts and prunes links. */
 final class BroadcastTree {
+    // A choice between O(N) memory and computing the links again for the next publisher.
     private static final long TREES_IDLE_NANOS = 10_000_000_000L;
 
     private static final int MAX_PRECOMPUTED_MEMBERS = 1_000; // a larger tree takes too long to precompute

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * member.
  */
 final class GapRepair {
-    /** The longest that a node waits for its parent to push a batch that others have announced. */
+    /** The longest wait for the parent's push of an announced batch. A choice: well within the cut-off time. */
     static final long MAX_LAG_NANOS = 3_000_000_000L;
 
     private static final int MAX_MISSING = 20_000;

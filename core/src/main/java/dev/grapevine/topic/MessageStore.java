@@ -10,7 +10,9 @@ import java.util.Map;
  * memory limit.
  */
 final class MessageStore {
-    private static final long TREE_IDLE_NANOS = 120_000_000_000L; // an idle tree is freed after this time
+    // A choice: the tree of a publisher that sends once a minute is never freed.
+    private static final long TREE_IDLE_NANOS = 120_000_000_000L;
+    // A choice: ample for anti-entropy, and within a retention of one minute.
     private static final long WINDOW_START_TIMEOUT_NANOS = 50_000_000_000L;
     private static final int LOG_BYTES = 1_024; // estimated memory of an empty log
 

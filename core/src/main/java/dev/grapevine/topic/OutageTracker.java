@@ -12,10 +12,11 @@ import java.util.Map;
  * TopicEvent.Missed} if an outage outlasted the history that peers keep.
  */
 final class OutageTracker {
-    private static final long SAME_OUTAGE_WINDOW_NANOS =
-            60_000_000_000L; // all indications of one outage appear within this time
+    // All indications of one outage appear within this time: twice membership's longest reconnect interval.
+    private static final long SAME_OUTAGE_WINDOW_NANOS = 60_000_000_000L;
     private static final long NEVER = Long.MIN_VALUE / 2;
-    private static final int CATCH_UP_FACTOR = 2; // each second of uptime makes up for this many seconds of outage
+    // A choice: each second of uptime makes up for this many seconds of outage.
+    private static final int CATCH_UP_FACTOR = 2;
 
     /** A member's process that has been unreachable since {@code sinceNanos}. */
     private record Outage(long generation, long sinceNanos) {}

@@ -25,7 +25,11 @@ final class PeerLink {
     /** At this many unacked batches, further ones go reliably: unlike UDP, that has congestion control. */
     static final int MAX_UNRELIABLE = 64;
 
-    private static final long FLOW_NANOS = 1_000_000_000L; // a flow has ended after this long without an ack
+    /** What timeouts allow for a transfer. A choice: below 2 Mbit/s, a batch may be sent twice. */
+    static final long NANOS_PER_BYTE = 4_000;
+
+    // A flow has ended after this long without an ack: TCP's least retransmission timeout (RFC 6298).
+    static final long FLOW_NANOS = 1_000_000_000L;
     private static final int MAX_QUEUED_REQUESTS = 1_024;
 
     /** A batch that was sent and has not been acked. */

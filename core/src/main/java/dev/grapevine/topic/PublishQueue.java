@@ -38,7 +38,8 @@ final class PublishQueue {
     private record Grant(long bytes, long atNanos) {}
 
     private static final long MAX_GRANTED_BYTES = 1 << 20;
-    private static final long GRANT_NANOS = 1_000_000_000L; // a log that has been idle this long is not counted
+    // A log that has been idle this long is not counted.
+    private static final long GRANT_NANOS = PeerLink.FLOW_NANOS;
     private static final int MAX_INQUIRIES = 1_024;
 
     private final TopicContext context;

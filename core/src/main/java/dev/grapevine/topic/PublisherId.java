@@ -24,6 +24,7 @@ public record PublisherId(
     public static final int MAX_RETENTION_MILLIS = 86_400_000;
 
     private static final List<Guarantee> GUARANTEES = List.of(Guarantee.values());
+    // A choice: it outlasts the requests for a missing batch on a LAN, and costs only memory.
     private static final long BEST_EFFORT_NANOS = 30_000_000_000L;
 
     public PublisherId {

@@ -147,7 +147,8 @@ final class Sender {
     // Returns the extra timeout for a batch that goes reliably, so that the transport retransmits it.
     private static long reliableAllowanceNanos(int bytes) {
         // The receiver of a large one waits as long, which lets a whole window pass at 500 kbit/s.
-        return 5_000_000_000L + (bytes > SLOW_BATCH_BYTES ? PeerLink.WINDOW_BYTES * 16_000L : bytes * 4_000L);
+        return TopicProtocol.CUT_OFF_NANOS / 2
+                + (bytes > SLOW_BATCH_BYTES ? PeerLink.WINDOW_BYTES * 16_000L : bytes * PeerLink.NANOS_PER_BYTE);
     }
 
     private void retryAt(PeerLink link, long nanos) {

@@ -20,12 +20,14 @@ import org.jspecify.annotations.Nullable;
  * the current input.
  */
 final class TopicContext {
-    private static final long MAX_DELAY_NANOS = 2_000_000_000L;
+    private static final long MAX_DELAY_NANOS = 2_000_000_000L; // its largest multiple is the cut-off time
     private static final int MAX_DELAY_MULTIPLE =
             5; // upper limit on the multiple of the delay that is added to a timeout
+    // A choice: ample to read what the sockets have buffered. New messages look old meanwhile.
     private static final long RESUME_NANOS = 1_000_000_000L;
     static final int LOSS_CONFIRMATIONS = 3;
-    static final long SWEEP_NANOS = 1_000_000_000L; // shortest time between two sweeps
+    // The shortest time between two sweeps, which is the shortest retention.
+    static final long SWEEP_NANOS = 1_000_000_000L;
 
     sealed interface Timer {
         record Retry(Address peer) implements Timer {}

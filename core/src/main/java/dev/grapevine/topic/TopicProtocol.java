@@ -44,7 +44,7 @@ import java.util.function.LongPredicate;
  * <p>Memory is bounded whatever peers send. {@link FlowControl} slows a publisher down before any member would lose messages.
  */
 public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>, Drainable {
-    /** The longest that a slow member or subscriber holds a publisher back. */
+    /** The longest that a slow member or subscriber holds a publisher back. A choice: it outlasts a long GC pause. */
     public static final long CUT_OFF_NANOS = 10_000_000_000L;
 
     private static final int MAX_DESCRIBED_TOPICS = 16;

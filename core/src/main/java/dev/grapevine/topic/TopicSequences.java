@@ -18,7 +18,8 @@ final class TopicSequences {
     private static final int MAX_HEADER_BYTES = 2_048;
     private static final int MIN_TOPICS = 4; // whatever the other logs use
     private static final int BUFFER_BYTES_PER_TOPIC = 1_024;
-    private static final long ATTRIBUTION_NANOS = 10_000_000_000L; // time for the batches after a gap to arrive
+    // Time for the batches after a gap to arrive.
+    private static final long ATTRIBUTION_NANOS = TopicProtocol.CUT_OFF_NANOS;
 
     private static final class Last {
         long sequence;

@@ -1,7 +1,8 @@
 package dev.grapevine.topic;
 
 /**
- * Settings of {@link TopicProtocol}.
+ * Settings of {@link TopicProtocol}. The multiples of the RTT are choices; what matters is their order, which gives
+ * each kind of repair time before a costlier one starts.
  *
  * @param roundTripNanos a typical RTT between members, {@code 1..10^10}; all timeouts are multiples of it
  * @param bufferBytes memory for retained messages, {@code >= 2 MiB}; the oldest are evicted first, so the window
