@@ -8,6 +8,8 @@ record Fault(Kind kind, double start, double end) {
         KILL,
         SUSPEND,
         PARTITION,
+        FULL_DISK,
+        UDP_BLOCKED,
         CLOCK_SKEW,
         /** Not injected: the host was too busy to run a member on time. */
         CPU_STARVATION

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.DoubleSummaryStatistics;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -22,11 +23,14 @@ final class History {
     /** How long after a fault everything must work again. */
     static final int RECOVERY = 30;
 
+    /** How long health may go on reporting what has ended: see {@code NodeHealth.Kind}. */
+    static final int ALARM = 40;
+
     /** What has not arrived after this time counts as lost. */
     static final int LOSS_TIMEOUT = 60;
 
     private static final Set<Fault.Kind> UNGRACEFUL = EnumSet.complementOf(EnumSet.of(Fault.Kind.GRACEFUL_RESTART));
-    private static final int JOB_PERIOD = 20;
+    private static final int JOB_PERIOD = CoordinationLoad.JOB_PERIOD;
     private static final int FAILOVER = 6; // the guarantee crash-failover
 
     /** One line of a member's history. */
@@ -118,7 +122,7 @@ final class History {
     }
 
     /** Checks all invariants for a workload that ran from {@code start} to {@code stop}. */
-    void check(SoakCluster cluster, double start, double stop) throws IOException {
+    void check(SoakCluster cluster, ResourceUse resources, double start, double stop) throws IOException {
         entries = read(cluster);
         detectCpuStarvation();
         log(faults.stream().collect(Collectors.groupingBy(Fault::kind, TreeMap::new, Collectors.counting()))
@@ -132,13 +136,15 @@ final class History {
         checkJobs(start, stop);
         checkLeases(start, stop);
         checkState(cluster.members(), finalStates(cluster).iterator().next());
-        checkResourceUse(start, stop);
+        checkRateLimit(start, stop);
+        addTraffic(resources);
+        resources.check(this, stop - start > 2400); // the retention is ten minutes
     }
 
     /** Members report every ten seconds, so a later report means that the host could not run them. */
     private void detectCpuStarvation() {
         Map<Generation, Double> lastReport = new HashMap<>();
-        for (Entry report : entries("cost")) {
+        for (Entry report : entries("sent")) {
             Double previous = lastReport.put(report.process, report.time);
             if (previous != null && report.time - previous > 12)
                 add(new Fault(Fault.Kind.CPU_STARVATION, previous, report.time));
@@ -148,7 +154,8 @@ final class History {
     private void checkErrors() {
         for (Entry entry : entries) {
             boolean violated = switch (entry.kind) {
-                case "lost", "wrong-response" -> true;
+                case "lost", "wrong" -> true;
+                case "unhealthy" -> isFreeOf(EnumSet.allOf(Fault.Kind.class), entry.time, RECOVERY + ALARM);
                 case "no-response", "failed" -> isSteady(entry.time);
                 case "query" -> !entry.text.matches("(\\d+) \\1") && isSteady(entry.time); // targets and responses
                 case "failure" -> isFreeOf(UNGRACEFUL, entry.time, LOSS_TIMEOUT);
@@ -156,7 +163,18 @@ final class History {
             };
             if (violated) violation(entry);
         }
-        log(entries("response").size() + " RPC responses");
+        entries.stream()
+                .filter(entry -> Set.of("failed", "no-response").contains(entry.kind))
+                .collect(Collectors.groupingBy(entry -> lastFault(entry.time), TreeMap::new, Collectors.counting()))
+                .forEach((kind, count) -> log(count + " calls failed in or after " + kind));
+    }
+
+    private Fault.Kind lastFault(double time) {
+        return faults.stream()
+                .filter(fault -> fault.start() <= time)
+                .max(Comparator.comparingDouble(Fault::start))
+                .orElseThrow()
+                .kind();
     }
 
     /** Every process gets each message once, even if it starts within the retention window of ten minutes. */
@@ -184,7 +202,7 @@ final class History {
         log(expected + " deliveries checked");
     }
 
-    /** Apart from ungraceful faults, each scheduled run of a job happens exactly once. */
+    /** No occurrence of a job runs twice, and apart from ungraceful faults each runs. */
     private void checkJobs(double start, double stop) {
         double wallOffset = System.currentTimeMillis() / 1e3 - now();
         Map<String, List<Entry>> runs = entries("job").stream().collect(Collectors.groupingBy(Entry::text));
@@ -193,15 +211,14 @@ final class History {
         for (long epochSecond = first; epochSecond < stop + wallOffset - JOB_PERIOD; epochSecond += JOB_PERIOD) {
             double due = epochSecond - wallOffset;
             if (!isFreeOf(UNGRACEFUL, due, RECOVERY) || !isFreeOf(UNGRACEFUL, due + JOB_PERIOD, RECOVERY)) continue;
-            for (int job = 0; job < SoakMember.JOBS; job++, expected++) {
+            for (int job = 0; job < CoordinationLoad.JOBS; job++, expected++) {
                 String name = "job-" + job + " " + Instant.ofEpochSecond(epochSecond);
-                // A run that a fast clock made early is repeated on schedule, as the scheduler documents.
-                long count = runs.getOrDefault(name, List.of()).stream()
-                        .filter(run -> run.time >= due - 1 || isFreeOf(EnumSet.of(Fault.Kind.CLOCK_SKEW), run.time, 2))
-                        .count();
-                if (count != 1) violation(name + " ran " + count + " times");
+                if (!runs.containsKey(name)) violation(name + " did not run");
             }
         }
+        runs.forEach((name, starts) -> {
+            if (starts.size() > 1) violation(name + " ran " + starts.size() + " times");
+        });
         if (expected == 0) violation("no steady period to check: the run was too short, or the host too busy");
         log(expected + " job runs checked");
     }
@@ -214,7 +231,7 @@ final class History {
             all.add(new LeaseSample(
                     fields[0], fields[1], Long.parseLong(fields[2]), Long.parseLong(fields[3]) / 1e9, entry.time));
         }
-        for (String key : SoakMember.LEASED_KEYS) {
+        for (String key : CoordinationLoad.LEASED_KEYS) {
             List<LeaseSample> samples =
                     all.stream().filter(sample -> sample.key().equals(key)).toList();
             LeaseSample.violations(samples).forEach(this::violation);
@@ -255,40 +272,31 @@ final class History {
         }
     }
 
-    /** Prints the median heap size, and the median rates of the other metrics, for each quarter of the run. */
-    private void checkResourceUse(double start, double stop) {
-        Map<String, Map<Integer, List<Double>>> samples = new TreeMap<>();
-        Map<Generation, Entry> lastReport = new HashMap<>();
-        for (Entry report : entries("cost")) {
-            Entry previous = lastReport.put(report.process, report);
-            if (previous == null || report.time <= start || report.time >= stop) continue;
-            int quarter = (int) (4 * (report.time - start) / (stop - start));
-            Map<String, Double> before = metrics(previous);
-            metrics(report)
-                    .forEach((name, value) -> samples.computeIfAbsent(name, key -> new TreeMap<>())
-                            .computeIfAbsent(quarter, key -> new ArrayList<>())
-                            .add(
-                                    name.equals("heap")
-                                            ? value
-                                            : (value - before.getOrDefault(name, 0.0))
-                                                    / (report.time - previous.time)));
+    /** Demand exceeds the limit. Either end of a window is off by the burst, or by a decision's timeout of a second. */
+    private void checkRateLimit(double start, double stop) {
+        TreeSet<Double> permits =
+                entries("permit").stream().map(Entry::time).collect(Collectors.toCollection(TreeSet::new));
+        int window = 20;
+        for (double time = start; time + window < stop; time += window) {
+            if (!isSteady(time) || !isSteady(time + window)) continue;
+            int count = permits.subSet(time, time + window).size();
+            if (Math.abs((double) count / CoordinationLoad.PERMITS_PER_SECOND - window) > 2)
+                violation("%d permits in the %d s after %.0f s".formatted(count, window, time - origin));
         }
-        samples.forEach((name, quarters) -> {
-            List<Long> medians = quarters.values().stream()
-                    .map(values -> Math.round(values.stream().sorted().toList().get(values.size() / 2)))
-                    .toList();
-            log(name + " by quarter: " + medians);
-            // Retained messages fill the heap for the first ten minutes, so shorter quarters say nothing about leaks.
-            if (Set.of("heap", "udp_bytes_out").contains(name)
-                    && stop - start > 2400
-                    && medians.get(3) > 1.3 * medians.get(1)) violation(name + " grew");
-        });
+        log(permits.size() + " permits");
     }
 
-    private static Map<String, Double> metrics(Entry report) {
-        return Pattern.compile("(\\w+)=(\\d+)")
-                .matcher(report.text)
-                .results()
-                .collect(Collectors.toMap(match -> match.group(1), match -> Double.valueOf(match.group(2))));
+    /** Adds the mean of all members, because a member's share changes with its place in the trees. */
+    private void addTraffic(ResourceUse resources) {
+        Map<Generation, Entry> lastReport = new HashMap<>();
+        Map<Long, DoubleSummaryStatistics> byMinute = new TreeMap<>();
+        for (Entry report : entries("sent")) {
+            Entry previous = lastReport.put(report.process, report);
+            if (previous != null && isSteady(previous.time) && isSteady(report.time))
+                byMinute.computeIfAbsent((long) report.time / 60, minute -> new DoubleSummaryStatistics())
+                        .accept((Long.parseLong(report.text) - Long.parseLong(previous.text))
+                                / (report.time - previous.time));
+        }
+        byMinute.values().forEach(rates -> resources.add("sent by a member, B/s", (long) rates.getAverage()));
     }
 }

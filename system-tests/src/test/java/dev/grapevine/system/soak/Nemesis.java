@@ -1,6 +1,6 @@
 package dev.grapevine.system.soak;
 
-import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -9,16 +9,21 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
+import java.util.regex.Pattern;
 
 /** Injects faults, one at a time, and records them in the {@link History}. Each kind occurs once before any repeats. */
 final class Nemesis {
     private interface Action {
-        void run() throws IOException, InterruptedException;
+        void run() throws Exception;
     }
+
+    /** Health must report a fault that has lasted this many seconds: the guarantee failures-are-reported. */
+    private static final int DETECTION = 30;
 
     private final SoakCluster cluster;
     private final History history;
     private final Random random;
+    private int cycles; // through all kinds; in every other one the faults are brief, and need not show in health
     private final Queue<Action> upcoming = new ArrayDeque<>();
 
     Nemesis(SoakCluster cluster, History history, long seed) {
@@ -28,33 +33,31 @@ final class Nemesis {
     }
 
     /** Starts the processes a few at a time, since a JVM's startup takes far more CPU than running it. */
-    void startAll() throws IOException, InterruptedException {
+    void startAll() throws Exception {
         List<String> names = cluster.names();
         inject(Fault.Kind.STARTUP, names, () -> {
             for (int i = 0; i < names.size(); i += 4) cluster.start(names.subList(i, Math.min(i + 4, names.size())));
         });
     }
 
-    void rollingUpgrade(Path checkout) throws IOException, InterruptedException {
-        inject(Fault.Kind.GRACEFUL_RESTART, cluster.names(), () -> {
-            for (String name : cluster.names()) {
-                cluster.useCheckout(name, checkout);
-                cluster.stop(name, "TERM");
-                cluster.start(List.of(name));
-            }
-        });
+    void rollingUpgrade(Path checkout) throws Exception {
+        for (String name : cluster.names()) cluster.useCheckout(name, checkout);
+        rollOut(cluster.names(), false);
     }
 
     /** Injects the next fault and blocks until it is over. */
-    void injectNext() throws IOException, InterruptedException {
+    void injectNext() throws Exception {
         if (upcoming.isEmpty()) {
             List<Action> actions = new ArrayList<>(List.of(
-                    () -> restart(pick(cluster.members())),
-                    () -> restart(pick(cluster.agents())),
-                    () -> kill(pick(cluster.members())),
-                    () -> kill(pick(cluster.agents())),
-                    () -> suspend(pick(cluster.members())),
+                    () -> rollOut(disposable(cluster.names()), cycles % 2 == 1),
+                    () -> kill(pick(disposable(cluster.members()))),
+                    () -> kill(pick(disposable(cluster.names()))),
+                    () -> suspend(pick(cluster.names())),
+                    () -> fillDisk(pick(cluster.names())),
+                    () -> blockUdp(pick(cluster.members())),
+                    this::renewCertificates,
                     this::partition));
+            cycles++;
             if (cluster.canSkewClocks()) actions.add(() -> skewClock(pick(cluster.members())));
             Collections.shuffle(actions, random);
             upcoming.addAll(actions);
@@ -62,41 +65,91 @@ final class Nemesis {
         upcoming.remove().run();
     }
 
-    private void restart(String name) throws IOException, InterruptedException {
-        inject(Fault.Kind.GRACEFUL_RESTART, List.of(name), () -> {
-            cluster.stop(name, "TERM");
-            cluster.start(List.of(name));
+    private static List<String> disposable(List<String> names) {
+        return names.stream()
+                .filter(name -> !SoakCluster.LONG_LIVED.contains(name))
+                .toList();
+    }
+
+    private void rollOut(List<String> names, boolean replaces) throws Exception {
+        inject(Fault.Kind.GRACEFUL_RESTART, names, () -> {
+            for (String name : names) {
+                cluster.stop(name, "TERM");
+                if (replaces) cluster.replace(name);
+                cluster.start(List.of(name));
+            }
         });
     }
 
-    private void kill(String name) throws IOException, InterruptedException {
+    /** This is no fault, so it excuses nothing. */
+    private void renewCertificates() throws Exception {
+        cluster.issueCertificates();
+        history.log("renewed all certificates");
+    }
+
+    private void fillDisk(String name) throws Exception {
+        inject(Fault.Kind.FULL_DISK, List.of(name), () -> {
+            Path filler = cluster.fillDisk(name);
+            hold(List.of(name), "DISK_FAILING");
+            Files.delete(filler);
+        });
+    }
+
+    private void blockUdp(String name) throws Exception {
+        inject(Fault.Kind.UDP_BLOCKED, List.of(name), () -> {
+            cluster.blockUdp(name);
+            hold(List.of(name), "UDP_BLOCKED");
+            cluster.unblockUdp();
+        });
+    }
+
+    /** Lets a fault last. If that is long enough, a member outside of it must report each target with this text. */
+    private void hold(List<String> targets, String text) throws Exception {
+        if (cycles % 2 == 0) {
+            sleepOneOf(1, 4, 10);
+            return;
+        }
+        sleepOneOf(DETECTION);
+        String via = pick(cluster.members().stream()
+                .filter(name -> !targets.contains(name))
+                .toList());
+        String report = cluster.complaints(via).orElse("all are healthy");
+        for (String target : targets) {
+            Pattern name = Pattern.compile("\\b" + cluster.memberName(target) + "\\b");
+            if (report.lines().anyMatch(line -> name.matcher(line).find() && line.contains(text)))
+                history.log("health shows " + text + " for " + target);
+            else history.violation("health does not show " + text + " for " + target + ":\n" + report);
+        }
+    }
+
+    private void kill(String name) throws Exception {
         inject(Fault.Kind.KILL, List.of(name), () -> {
             cluster.stop(name, "KILL");
-            sleepOneOf(0, 5, 30);
+            hold(List.of(name), "failed");
             cluster.start(List.of(name));
         });
     }
 
-    private void suspend(String name) throws IOException, InterruptedException {
+    private void suspend(String name) throws Exception {
         inject(Fault.Kind.SUSPEND, List.of(name), () -> {
             cluster.signal(name, "STOP");
-            sleepOneOf(2, 10, 25);
+            hold(List.of(name), "failed");
             cluster.signal(name, "CONT");
         });
     }
 
-    private void partition() throws IOException, InterruptedException {
+    private void partition() throws Exception {
         List<String> names = new ArrayList<>(cluster.names());
         Collections.shuffle(names, random);
         List<String> side = names.subList(0, 1 + random.nextInt(names.size() / 2));
         inject(Fault.Kind.PARTITION, side, () -> {
             cluster.partition(side);
-            sleepOneOf(5, 15, 40);
+            hold(side, "failed");
             cluster.heal(side);
         });
     }
 
-    private void skewClock(String name) throws IOException, InterruptedException {
+    private void skewClock(String name) throws Exception {
         inject(Fault.Kind.CLOCK_SKEW, List.of(name), () -> {
             cluster.skewClock(name, pick(List.of("-2h", "+2h", "-400d", "+3m")));
             sleepOneOf(30);
@@ -104,7 +157,7 @@ final class Nemesis {
         });
     }
 
-    private void inject(Fault.Kind kind, List<String> targets, Action action) throws IOException, InterruptedException {
+    private void inject(Fault.Kind kind, List<String> targets, Action action) throws Exception {
         double start = History.now();
         action.run();
         history.add(new Fault(kind, start, History.now()));

@@ -1,10 +1,17 @@
 package dev.grapevine.system.soak;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.grapevine.tls.internal.CertificateAuthority;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,17 +24,25 @@ import java.util.stream.Stream;
 final class SoakCluster implements AutoCloseable {
     static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    static final int AGENTS = 3;
-    private static final String KEY = Base64.getEncoder().encodeToString(new byte[32]);
+    static final int AGENTS = 2;
+
+    /** These are never restarted, so that a leak has the whole run to show. */
+    static final List<String> LONG_LIVED = List.of("m1", "agent1");
+
+    private static final String OPERATOR = "operator";
 
     private final Path directory;
     private final Map<String, String> addresses = new LinkedHashMap<>();
     private final Map<String, Process> processes = new LinkedHashMap<>();
     private final Map<String, Path> checkouts = new HashMap<>();
+    private final Map<String, String> memberNames = new HashMap<>(); // where they differ from the host's
     private final Optional<Path> libfaketime;
+    private final CertificateAuthority ca;
+    private int replacements;
 
     /** @param checkout the build that all processes run at first */
-    SoakCluster(Path directory, int members, Path checkout) throws IOException, InterruptedException {
+    SoakCluster(Path directory, int members, Path checkout)
+            throws IOException, InterruptedException, GeneralSecurityException {
         this.directory = directory;
         for (int i = 1; i <= members; i++) addresses.put("m" + i, "10.7.0." + i);
         for (int i = 1; i <= AGENTS; i++) addresses.put("agent" + i, "10.7.1." + i);
@@ -43,6 +58,79 @@ final class SoakCluster implements AutoCloseable {
                 new ArrayList<>(List.of("link set lo up", "rule add pref 32000 lookup local", "rule del pref 0"));
         for (String address : addresses.values()) setup.add("addr add " + address + "/32 dev lo");
         ip(setup);
+        for (String name : names()) {
+            Files.createDirectory(disk(name));
+            run(
+                    List.of(
+                            "mount",
+                            "-t",
+                            "tmpfs",
+                            "-o",
+                            "size=64m",
+                            "tmpfs",
+                            disk(name).toString()),
+                    List.of());
+        }
+        ca = new CertificateAuthority(directory);
+        ca.create(Instant.now().plus(Duration.ofDays(365)));
+        issueCertificates();
+    }
+
+    void issueCertificates() throws IOException, GeneralSecurityException {
+        Instant notAfter = Instant.now().plus(Duration.ofDays(90));
+        for (String name : names()) ca.issue(name, List.of(), notAfter);
+        ca.issue(OPERATOR, List.of(), notAfter);
+    }
+
+    private List<String> cli(Path checkout, String identity, String... arguments) {
+        List<String> command = new ArrayList<>(
+                List.of(checkout.resolve("cli/target/grapevine/bin/grapevine").toString()));
+        command.addAll(List.of(arguments));
+        command.add("--tls-ca=" + ca.certificate(CertificateAuthority.CA));
+        command.add("--tls-cert=" + ca.certificate(identity));
+        command.add("--tls-key=" + ca.privateKey(identity));
+        return command;
+    }
+
+    /** Returns what {@code grapevine health --all} prints when it asks this host, or nothing if it finds all healthy. */
+    Optional<String> complaints(String via) throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(
+                cli(checkouts.get(via), OPERATOR, "health", "--all", "--addr=" + addresses.get(via) + ":7946"));
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        Process process = builder.redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        Files.writeString(
+                directory.resolve("health.log"), output, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        return process.waitFor() == 0 ? Optional.empty() : Optional.of(output);
+    }
+
+    private Path disk(String name) {
+        return directory.resolve(name + ".disk");
+    }
+
+    /** Takes all free space of a host's disk, and returns the file to delete afterwards. */
+    Path fillDisk(String name) throws IOException {
+        Path filler = disk(name).resolve("filler");
+        try (OutputStream out = Files.newOutputStream(filler)) {
+            while (true) out.write(new byte[1 << 16]);
+        } catch (IOException e) {
+            if (Files.getFileStore(filler).getUsableSpace() > 0) throw e;
+        }
+        return filler;
+    }
+
+    String memberName(String name) {
+        return memberNames.getOrDefault(name, name);
+    }
+
+    /** Gives a stopped host a new member name and an empty disk, as a Deployment does. */
+    void replace(String name) throws IOException, InterruptedException {
+        run(List.of("rm", "-r", disk(name).resolve(memberName(name)).toString()), List.of());
+        memberNames.put(name, name + "-" + ++replacements);
+    }
+
+    long pid(String name) {
+        return processes.get(name).pid();
     }
 
     List<String> names() {
@@ -86,7 +174,7 @@ final class SoakCluster implements AutoCloseable {
                             directory.resolve(name + ".log").toFile()));
             Map<String, String> environment = builder.environment();
             environment.put("JAVA_HOME", System.getProperty("java.home"));
-            environment.put("GRAPEVINE_KEY", KEY);
+
             if (canSkewClocks() && members().contains(name)) {
                 environment.put("LD_PRELOAD", libfaketime.orElseThrow().toString());
                 environment.put("FAKETIME_TIMESTAMP_FILE", skewClock(name, "+0").toString());
@@ -107,38 +195,36 @@ final class SoakCluster implements AutoCloseable {
         String bind = addresses.get(name) + ":7946";
         String seeds = "10.7.0.1:7946,10.7.0.2:7946,10.7.0.3:7946";
         if (agents().contains(name))
-            return List.of(
-                    distribution.resolve("bin/grapevine").toString(),
+            return cli(
+                    checkout,
+                    name,
                     "agent",
-                    "--name=" + name,
+                    "--name=" + memberName(name),
+                    "--data-dir=" + disk(name).resolve(memberName(name)),
                     "--bind=" + bind,
                     "--join=" + seeds,
                     "--http=127.0.0.1:" + httpPort(name),
                     "--dns=127.0.0.1:" + dnsPort(name));
-        String classPath = checkout.resolve("system-tests/target/test-classes") + ":"
-                + checkout.resolve("examples/target/classes") + ":" + distribution.resolve("lib/*");
+        String classPath = checkout.resolve("system-tests/target/test-classes") + ":" + distribution.resolve("lib/*");
         return List.of(
                 JAVA,
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
-                "-Xmx48m",
+                "-Xmx256m",
                 "-cp",
                 classPath,
                 SoakMember.class.getName(),
                 name,
+                memberName(name),
                 bind,
                 seeds,
-                directory.resolve(name + ".data").toString(),
-                historyFile(name).toString(),
-                String.valueOf(addresses.size()));
+                directory.toString(),
+                String.valueOf(members().size()));
     }
 
     /** Sends a signal, such as {@code STOP}, to a process. */
     void signal(String name, String signal) throws IOException, InterruptedException {
-        new ProcessBuilder(
-                        "sh",
-                        "-c",
-                        "kill -" + signal + " " + processes.get(name).pid())
+        new ProcessBuilder("sh", "-c", "kill -" + signal + " " + pid(name))
                 .start()
                 .waitFor();
     }
@@ -183,6 +269,10 @@ final class SoakCluster implements AutoCloseable {
                         drop.formatted("daddr")));
     }
 
+    void unblockUdp() throws IOException, InterruptedException {
+        run(List.of("nft", "delete", "table", "ip", "soak"), List.of());
+    }
+
     boolean canSkewClocks() {
         return libfaketime.isPresent();
     }
@@ -201,7 +291,7 @@ final class SoakCluster implements AutoCloseable {
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try (var input = process.outputWriter()) {
-            input.write(String.join("\n", commands) + "\n");
+            for (String command : commands) input.write(command + "\n");
         }
         if (process.waitFor() != 0) throw new IOException(program.getFirst() + " failed on " + commands);
     }

@@ -11,16 +11,17 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The soak test: embedded members and agents, one process each, use every feature while a {@link Nemesis} restarts,
- * kills, suspends and partitions them and skews their clocks. {@link History} then checks that nothing was lost or
- * duplicated, that no key of a ring had two owners, and that resource use did not grow. One member has no UDP
- * throughout. Needs Linux with {@code unshare}, {@code ip} and {@code nft}, and libfaketime for clock faults.
+ * The soak test: embedded members and agents, one process each, use every feature under TLS while a {@link Nemesis}
+ * rolls them out, kills, suspends and partitions them, fills their disks, blocks UDP and skews their clocks. Health must
+ * show the lasting faults. {@link History} then checks that nothing was lost or duplicated, that no lease had two holders,
+ * and that {@link ResourceUse} did not grow.
+ * Needs Linux with {@code unshare}, {@code ip} and {@code nft}, and libfaketime for clock faults.
  *
  * <pre>
  * scripts/long-runs soak
  * </pre>
  *
- * Properties: {@code grapevine.minutes} (60), {@code grapevine.members} (20), {@code grapevine.seed} (1), and {@code
+ * Properties: {@code grapevine.minutes} (120), {@code grapevine.members} (7), {@code grapevine.seed} (1), and {@code
  * grapevine.upgradeFrom}, an older checkout built with {@code scripts/maven -DskipTests package}, which the cluster runs
  * until the rolling restart halfway through.
  */
@@ -29,8 +30,8 @@ class SoakIT {
     @Test
     void nothingIsLostDuplicatedOrLeakedUnderFaults(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
-        // In its own network namespace, the run can add addresses and routing rules without root.
-        List<String> command = new ArrayList<>(List.of("unshare", "-rn", SoakCluster.JAVA));
+        // In its own namespaces, the run can add addresses, routing rules and disks without root.
+        List<String> command = new ArrayList<>(List.of("unshare", "-rnm", SoakCluster.JAVA));
         for (String name : System.getProperties().stringPropertyNames())
             if (name.startsWith("grapevine.")) command.add("-D" + name + "=" + System.getProperty(name));
         command.addAll(

@@ -11,6 +11,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.awaitility.core.ConditionTimeoutException;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
@@ -30,39 +31,45 @@ public final class SoakRun {
         Path current = Path.of("..").toAbsolutePath().normalize();
         Path initial = Path.of(System.getProperty("grapevine.upgradeFrom", current.toString()));
         History history = new History();
-        try (SoakCluster cluster = new SoakCluster(directory, Integer.getInteger("grapevine.members", 20), initial)) {
+        try (SoakCluster cluster = new SoakCluster(directory, Integer.getInteger("grapevine.members", 7), initial)) {
             if (!cluster.canSkewClocks()) history.log("libfaketime is not installed: no clock faults");
-            cluster.blockUdp(cluster.members().getLast());
-            history.log(cluster.members().getLast() + " has no UDP");
+            ResourceUse resources = new ResourceUse(directory);
             Nemesis nemesis = new Nemesis(cluster, history, Long.getLong("grapevine.seed", 1));
             nemesis.startAll();
             double start = History.now();
-            double end = start + 60 * Integer.getInteger("grapevine.minutes", 60) - History.LOSS_TIMEOUT;
+            double end = start + 60 * Integer.getInteger("grapevine.minutes", 120);
             Thread.sleep(Duration.ofSeconds(History.RECOVERY));
             checkFromOutside(cluster, history);
 
-            boolean upgraded = false;
-            for (int round = 0; History.now() < end - History.RECOVERY; round++) {
+            boolean upgraded = initial.equals(current);
+            for (int round = 0; History.now() < end; round++) {
                 if (!upgraded && History.now() > (start + end) / 2) {
                     nemesis.rollingUpgrade(current);
                     upgraded = true;
                 }
                 nemesis.injectNext();
                 // Alternates between faults in quick succession and a full recovery.
-                Thread.sleep(Duration.ofSeconds(round % 2 == 0 ? 5 : History.RECOVERY + 20));
-                if (history.isSteady(History.now())) checkFromOutside(cluster, history);
+                Thread.sleep(Duration.ofSeconds(round % 2 == 0 ? 5 : History.RECOVERY + History.ALARM));
+                if (round % 2 == 0) continue;
+                checkFromOutside(cluster, history);
+                cluster.complaints("m1").ifPresent(report -> history.violation("health has not recovered:\n" + report));
+                resources.sample(cluster);
             }
 
-            Files.createFile(directory.resolve("stop-writes"));
+            Files.createFile(directory.resolve(Journal.STOP_WRITES));
             double stop = History.now();
             history.log("writes stopped");
-            await("all replicas converge")
-                    .pollDelay(Duration.ofSeconds(11)) // members record their state every ten seconds
-                    .pollInterval(Duration.ofSeconds(1))
-                    .atMost(Duration.ofSeconds(History.LOSS_TIMEOUT))
-                    .until(() -> History.finalStates(cluster), states -> states.size() == 1);
+            try {
+                await("all replicas converge")
+                        .pollDelay(Duration.ofSeconds(11)) // members record their state every ten seconds
+                        .pollInterval(Duration.ofSeconds(1))
+                        .atMost(Duration.ofSeconds(History.LOSS_TIMEOUT))
+                        .until(() -> History.finalStates(cluster), states -> states.size() == 1);
+            } catch (ConditionTimeoutException e) {
+                history.violation(e.getMessage());
+            }
             if (history.isSteady(History.now())) checkFromOutside(cluster, history);
-            history.check(cluster, start, stop);
+            history.check(cluster, resources, start, stop);
         }
         history.log(history.violations() + " violations");
         System.exit(history.violations() == 0 ? 0 : 1);
