@@ -72,6 +72,9 @@ final class BroadcastTree {
                 && publisher.guarantee().isReliable()) { // all earlier batches have expired too
             gapRepair.onGone(
                     from, new TopicMessage.Gone(publisher, data.end(), payload.ageMillis(), 0, data.topicEnds()));
+            // Or it would fill the sender's window, and count as in transit, so that nothing after it is requested.
+            log = context.logs.get(key);
+            if (log != null) acks.ackNow(log, from, number);
             return null;
         }
         if (log == null) {

@@ -978,4 +978,13 @@ class TopicProtocolTest {
                     credit += published.creditBytes();
         assertThat(credit).isBetween(WINDOW / 4, WINDOW / 2);
     }
+
+    /** Its sender would otherwise report it as in transit, which postpones the requests for all later batches. */
+    @Test
+    void aResponseThatHasExpiredIsAcked() {
+        assertThat(receive(B, requested(REMOTE, 3, 1, 60_500), MS))
+                .anyMatch(effect -> effect instanceof Effect.Send<TopicMessage> sent
+                        && sent.message() instanceof TopicMessage.Ack ack
+                        && ack.acked().getFirst().selective().contains(3L));
+    }
 }
