@@ -257,4 +257,13 @@ class ArchitectureTest {
         if (!directory.find()) throw new IllegalStateException(path + " is in no module of this build");
         return directory.group(1);
     }
+
+    @Test
+    void classInitializationCannotDeadlock() {
+        assertThat(ALL.stream()
+                        .filter(new ClassInitialization()::isInCycle)
+                        .map(JavaClass::getName)
+                        .sorted())
+                .isEmpty();
+    }
 }

@@ -3,6 +3,7 @@ package dev.grapevine.coordination.engine;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.List;
 
 /** A batch of messages on a {@link Channel}, as the request or the response of an RPC. */
@@ -11,6 +12,25 @@ public final class Frame implements Encodable {
 
     /** The response of a node that is in another epoch. It also serves to decode frames. */
     public static final Frame NONE = new Frame(0, 0, 0, List.of());
+
+    /** In the order of their type tags. */
+    private static final List<Message> PROTOTYPES = List.of(
+            new Message.Sync(),
+            new Message.Synced(),
+            new Message.Acquire(0, "", Acquisition.Mode.WAIT),
+            new Message.Held(0, "", 0),
+            new Message.Release(0, ""),
+            new Message.Granted(0, 0),
+            new Message.Busy(0, "", 0),
+            new Message.Released(0),
+            new Message.Take(0, new Charge(0, 1, 1, 1)),
+            new Message.Taken(0, Verdict.UNDECIDED),
+            new Message.Buckets(new long[0]),
+            new Message.Copy(Register.absent("")),
+            new Message.Read(0, List.of(), List.of(), 0),
+            new Message.ReadDone(0, new BitSet(), Clocks.NONE),
+            new Message.HandedOver(new BitSet()),
+            new Message.Unknown());
 
     final long epoch;
     final long first; // the sequence number of the first message
@@ -30,7 +50,7 @@ public final class Frame implements Encodable {
                 f.varint(epoch),
                 f.varint(first),
                 f.varint(received),
-                f.list(messages, MAX_MESSAGES, 1, Message.PROTOTYPES.getFirst(), Frame::visit));
+                f.list(messages, MAX_MESSAGES, 1, PROTOTYPES.getFirst(), Frame::visit));
     }
 
     /** Visits a message after its length, so that a reader can skip what a later release adds. */
@@ -45,6 +65,6 @@ public final class Frame implements Encodable {
     }
 
     private static Message visitTagged(Message message, Fields f) {
-        return f.typeTag(message, Message.PROTOTYPES).visitFields(f);
+        return f.typeTag(message, PROTOTYPES).visitFields(f);
     }
 }

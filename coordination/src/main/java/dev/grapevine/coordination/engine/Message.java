@@ -12,25 +12,6 @@ sealed interface Message extends Encodable {
 
     int MAX_MEMBERS = Character.MAX_VALUE;
 
-    /** In the order of their type tags. */
-    List<Message> PROTOTYPES = List.of(
-            new Sync(),
-            new Synced(),
-            new Acquire(0, "", Acquisition.Mode.WAIT),
-            new Held(0, "", 0),
-            new Release(0, ""),
-            new Granted(0, 0),
-            new Busy(0, "", 0),
-            new Released(0),
-            new Take(0, new Charge(0, 1, 1, 1)),
-            new Taken(0, Verdict.UNDECIDED),
-            new Buckets(new long[0]),
-            new Copy(Register.absent("")),
-            new Read(0, List.of(), List.of(), 0),
-            new ReadDone(0, new BitSet(), Clocks.NONE),
-            new HandedOver(new BitSet()),
-            new Unknown());
-
     @Override
     Message visitFields(Fields f);
 
