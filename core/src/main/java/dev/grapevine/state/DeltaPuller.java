@@ -57,7 +57,7 @@ final class DeltaPuller {
     private final Map<Long, Wanted> pulled = new HashMap<>(); // the origins of all sources; never iterated
     private final Timers<Address> timeouts = new Timers<>();
     private int lastPullId;
-    private int missedReplies; // since the last reply
+    private int lateReplies; // since the last one in time
 
     DeltaPuller(
             ReplicaContext context,
@@ -158,7 +158,7 @@ final class DeltaPuller {
     }
 
     private void restartTimeout(Source source) {
-        long timeoutNanos = Backoff.delay(Followers.SILENT_INTERVALS, missedReplies, MAX_TIMEOUT_INTERVALS)
+        long timeoutNanos = Backoff.delay(Followers.SILENT_INTERVALS, lateReplies, MAX_TIMEOUT_INTERVALS)
                 * context.settings.intervalNanos();
         source.deadlineNanos = context.nowNanos + timeoutNanos + 2 * source.lastReplyNanos;
     }
@@ -166,12 +166,14 @@ final class DeltaPuller {
     /** Continues after a delta has been applied, if it ends the reply to the outstanding pull. */
     void onDelta(Address from, Delta delta) {
         Source source = sources.get(from);
+        // It was queued on a slow link, where asking again and again only adds copies. A lost reply does not show that.
+        if (delta.pullId() != 0 && (source == null || delta.pullId() != source.pullId)) lateReplies++;
         if (source == null) return;
         if (delta.pullId() != source.pullId) {
             if (delta.more()) restartTimeout(source); // a step of the reply; gossip does not show that it will come
             return;
         }
-        missedReplies = 0;
+        lateReplies = 0;
         source.lastReplyNanos = context.nowNanos - source.sentNanos;
         if (delta.more()) source.window.onReply(source.window.bytes(), source.lastReplyNanos);
         boolean hasAdvanced = noteProgress(from, source);
@@ -227,8 +229,7 @@ final class DeltaPuller {
             } else if (context.nowNanos < source.deadlineNanos) {
                 scheduleCheck(peer, source);
             } else {
-                // The reply may be queued on a slow link, where asking again and again would only add copies.
-                missedReplies++;
+
                 stop(peer);
                 rounds.extend(false);
             }

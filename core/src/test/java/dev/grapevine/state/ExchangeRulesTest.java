@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which of gossip, pulls and full reconciliation a replica uses, so that an update arrives soon and once. */
 @Tag("mutation")
@@ -228,5 +230,19 @@ class ExchangeRulesTest {
         requestsFrom(1);
         node.runFor(INTERVAL);
         assertThat(node.sent(Summary.class)).isNotEmpty();
+    }
+
+    /** Connections that a firewall has cut lose one reply each, which says nothing about the speed of the link. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLateReplyLengthensThePullTimeoutAndALostOneDoesNot(boolean arrives) {
+        node.receive(1, new Offer(remote(9), false));
+        int pullId = node.sent(Pull.class).getFirst().id();
+        node.runFor((Followers.SILENT_INTERVALS + 1) * INTERVAL);
+        if (arrives) node.receive(1, new Delta(List.of(), false, pullId, 0));
+
+        node.receive(2, new Offer(remote(9), false));
+        node.runFor((Followers.SILENT_INTERVALS + 1) * INTERVAL);
+        assertThat(node.replica.isPulling(REMOTE.hash())).isEqualTo(arrives);
     }
 }
