@@ -67,9 +67,7 @@ final class BroadcastTree {
         boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos();
         // Only the age that the sender reports proves a loss. A response that aged in a local queue is requested again.
         boolean isGone = payload.ageMillis() * 1_000_000L >= publisher.windowNanos();
-        if (isGone
-                && payload.requested()
-                && publisher.guarantee().isReliable()) { // all earlier batches have expired too
+        if (isGone && publisher.guarantee().isReliable()) { // all earlier batches have expired too
             gapRepair.onGone(
                     from, new TopicMessage.Gone(publisher, data.end(), payload.ageMillis(), 0, data.topicEnds()));
             // Or it would fill the sender's window, and count as in transit, so that nothing after it is requested.
@@ -101,6 +99,7 @@ final class BroadcastTree {
         if (requested
                 && (publishedNanos <= log.sinceNanos || !log.isReliable() && publishedNanos < context.joinedNanos)) {
             store.skip(log, data.end(), data.topicEnds()); // batches from before this node joined are not a loss
+            acks.onReceived(log, from, data);
             return null;
         }
         GapRepair.Missing missing = gapRepair.onReceived(key, number);

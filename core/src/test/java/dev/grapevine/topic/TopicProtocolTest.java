@@ -37,6 +37,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests one input at a time on a node "a" with three neighbors B, C and D. The timers derive from a round trip of 2 ms:
@@ -980,9 +982,10 @@ class TopicProtocolTest {
     }
 
     /** Its sender would otherwise report it as in transit, which postpones the requests for all later batches. */
-    @Test
-    void aResponseThatHasExpiredIsAcked() {
-        assertThat(receive(B, requested(REMOTE, 3, 1, 60_500), MS))
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aBatchThatHasExpiredIsAcked(boolean isRequested) {
+        assertThat(receive(B, new Payload(KEY, REMOTE, 1, 60_500, isRequested, Batches.single(3, BYTES)), MS))
                 .anyMatch(effect -> effect instanceof Effect.Send<TopicMessage> sent
                         && sent.message() instanceof TopicMessage.Ack ack
                         && ack.acked().getFirst().selective().contains(3L));
