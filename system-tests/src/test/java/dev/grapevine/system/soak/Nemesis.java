@@ -99,7 +99,7 @@ final class Nemesis {
         inject(Fault.Kind.UDP_BLOCKED, List.of(name), () -> {
             cluster.blockUdp(name);
             hold(List.of(name), "UDP_BLOCKED");
-            cluster.unblockUdp();
+            cluster.unblockUdp(name);
         });
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.system.soak;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.grapevine.system.TestNetwork;
 import dev.grapevine.tls.internal.CertificateAuthority;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,9 +19,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The processes of the soak test. Each has its own address on the loopback interface of the test's network namespace. */
+/** The processes of the soak test. Each has its own host in a {@link TestNetwork}, which ends with the test's namespaces. */
 final class SoakCluster implements AutoCloseable {
     static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -29,10 +33,13 @@ final class SoakCluster implements AutoCloseable {
     /** These are never restarted, so that a leak has the whole run to show. */
     static final List<String> LONG_LIVED = List.of("m1", "agent1");
 
+    static final String TOKEN = UUID.randomUUID().toString();
+
     private static final String OPERATOR = "operator";
 
     private final Path directory;
-    private final Map<String, String> addresses = new LinkedHashMap<>();
+    private final List<String> names = new ArrayList<>();
+    private final TestNetwork network;
     private final Map<String, Process> processes = new LinkedHashMap<>();
     private final Map<String, Path> checkouts = new HashMap<>();
     private final Map<String, String> memberNames = new HashMap<>(); // where they differ from the host's
@@ -44,8 +51,8 @@ final class SoakCluster implements AutoCloseable {
     SoakCluster(Path directory, int members, Path checkout)
             throws IOException, InterruptedException, GeneralSecurityException {
         this.directory = directory;
-        for (int i = 1; i <= members; i++) addresses.put("m" + i, "10.7.0." + i);
-        for (int i = 1; i <= AGENTS; i++) addresses.put("agent" + i, "10.7.1." + i);
+        for (int i = 1; i <= members; i++) names.add("m" + i);
+        for (int i = 1; i <= AGENTS; i++) names.add("agent" + i);
         for (String name : names()) checkouts.put(name, checkout);
         try (Stream<Path> libraries = Files.list(Path.of("/usr/lib"))) {
             libfaketime = libraries
@@ -53,24 +60,9 @@ final class SoakCluster implements AutoCloseable {
                     .filter(Files::exists)
                     .findAny();
         }
-        // Moves the local routing table behind the rules that partition() adds.
-        List<String> setup =
-                new ArrayList<>(List.of("link set lo up", "rule add pref 32000 lookup local", "rule del pref 0"));
-        for (String address : addresses.values()) setup.add("addr add " + address + "/32 dev lo");
-        ip(setup);
-        for (String name : names()) {
-            Files.createDirectory(disk(name));
-            run(
-                    List.of(
-                            "mount",
-                            "-t",
-                            "tmpfs",
-                            "-o",
-                            "size=64m",
-                            "tmpfs",
-                            disk(name).toString()),
-                    List.of());
-        }
+        mount(Path.of("/run")); // where ip keeps its namespaces
+        network = new TestNetwork();
+        for (String name : names()) mount(Files.createDirectory(disk(name)));
         ca = new CertificateAuthority(directory);
         ca.create(Instant.now().plus(Duration.ofDays(365)));
         issueCertificates();
@@ -95,7 +87,7 @@ final class SoakCluster implements AutoCloseable {
     /** Returns what {@code grapevine health --all} prints when it asks this host, or nothing if it finds all healthy. */
     Optional<String> complaints(String via) throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder(
-                cli(checkouts.get(via), OPERATOR, "health", "--all", "--addr=" + addresses.get(via) + ":7946"));
+                cli(checkouts.get(via), OPERATOR, "health", "--all", "--addr=" + address(via) + ":7946"));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         Process process = builder.redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
@@ -125,7 +117,7 @@ final class SoakCluster implements AutoCloseable {
 
     /** Gives a stopped host a new member name and an empty disk, as a Deployment does. */
     void replace(String name) throws IOException, InterruptedException {
-        run(List.of("rm", "-r", disk(name).resolve(memberName(name)).toString()), List.of());
+        run("rm", "-r", disk(name).resolve(memberName(name)).toString());
         memberNames.put(name, name + "-" + ++replacements);
     }
 
@@ -134,23 +126,23 @@ final class SoakCluster implements AutoCloseable {
     }
 
     List<String> names() {
-        return List.copyOf(addresses.keySet());
+        return List.copyOf(names);
     }
 
     List<String> members() {
-        return names().subList(0, addresses.size() - AGENTS);
+        return names().subList(0, names.size() - AGENTS);
     }
 
     List<String> agents() {
-        return names().subList(addresses.size() - AGENTS, addresses.size());
+        return names().subList(names.size() - AGENTS, names.size());
     }
 
-    int httpPort(String agent) {
-        return 8501 + agents().indexOf(agent);
+    String address(String name) {
+        return network.address(host(name));
     }
 
-    int dnsPort(String agent) {
-        return 8601 + agents().indexOf(agent);
+    private int host(String name) {
+        return names.indexOf(name) + 1;
     }
 
     Path historyFile(String member) {
@@ -169,11 +161,14 @@ final class SoakCluster implements AutoCloseable {
     /** Starts processes and blocks until all are ready. */
     void start(List<String> names) throws IOException {
         for (String name : names) {
-            ProcessBuilder builder = new ProcessBuilder(command(name))
+            List<String> command = new ArrayList<>(network.on(host(name)));
+            command.addAll(command(name));
+            ProcessBuilder builder = new ProcessBuilder(command)
                     .redirectError(ProcessBuilder.Redirect.appendTo(
                             directory.resolve(name + ".log").toFile()));
             Map<String, String> environment = builder.environment();
             environment.put("JAVA_HOME", System.getProperty("java.home"));
+            environment.put("GRAPEVINE_HTTP_TOKEN", TOKEN);
 
             if (canSkewClocks() && members().contains(name)) {
                 environment.put("LD_PRELOAD", libfaketime.orElseThrow().toString());
@@ -192,8 +187,9 @@ final class SoakCluster implements AutoCloseable {
     private List<String> command(String name) {
         Path checkout = checkouts.get(name);
         Path distribution = checkout.resolve("cli/target/grapevine");
-        String bind = addresses.get(name) + ":7946";
-        String seeds = "10.7.0.1:7946,10.7.0.2:7946,10.7.0.3:7946";
+        String bind = address(name) + ":7946";
+        String seeds =
+                names.stream().limit(3).map(seed -> address(seed) + ":7946").collect(Collectors.joining(","));
         if (agents().contains(name))
             return cli(
                     checkout,
@@ -203,8 +199,8 @@ final class SoakCluster implements AutoCloseable {
                     "--data-dir=" + disk(name).resolve(memberName(name)),
                     "--bind=" + bind,
                     "--join=" + seeds,
-                    "--http=127.0.0.1:" + httpPort(name),
-                    "--dns=127.0.0.1:" + dnsPort(name));
+                    "--http=" + address(name) + ":8500",
+                    "--dns=" + address(name) + ":8600");
         String classPath = checkout.resolve("system-tests/target/test-classes") + ":" + distribution.resolve("lib/*");
         return List.of(
                 JAVA,
@@ -236,41 +232,26 @@ final class SoakCluster implements AutoCloseable {
     }
 
     /** Drops all packets between {@code side} and the other processes. */
-    void partition(Collection<String> side) throws IOException, InterruptedException {
-        ip(blackholeRules("add", side));
+    void partition(Collection<String> side) throws IOException {
+        network.cut(hosts(side::contains), hosts(name -> !side.contains(name)));
     }
 
-    void heal(Collection<String> side) throws IOException, InterruptedException {
-        ip(blackholeRules("del", side));
+    void heal(Collection<String> side) throws IOException {
+        network.heal(hosts(side::contains), hosts(name -> !side.contains(name)));
     }
 
-    private List<String> blackholeRules(String action, Collection<String> side) {
-        List<String> rules = new ArrayList<>();
-        String rule = "rule " + action + " pref 100 from %s to %s blackhole";
-        for (String inside : side) {
-            for (String outside : names()) {
-                if (side.contains(outside)) continue;
-                rules.add(rule.formatted(addresses.get(inside), addresses.get(outside)));
-                rules.add(rule.formatted(addresses.get(outside), addresses.get(inside)));
-            }
-        }
-        return rules;
+    private List<Integer> hosts(Predicate<String> byName) {
+        return names.stream().filter(byName).map(this::host).toList();
     }
 
-    /** Silently drops all UDP packets from and to a process, as a firewall does. */
-    void blockUdp(String name) throws IOException, InterruptedException {
-        String drop = "add rule ip soak input ip %s " + addresses.get(name) + " meta l4proto udp drop";
-        run(
-                List.of("nft", "-f", "-"),
-                List.of(
-                        "add table ip soak",
-                        "add chain ip soak input { type filter hook input priority 0; }",
-                        drop.formatted("saddr"),
-                        drop.formatted("daddr")));
+    /** Drops all UDP packets from and to a process, as a firewall does. */
+    void blockUdp(String name) throws IOException {
+        for (String hook : List.of("input", "output"))
+            network.addChain(host(name), "filter hook " + hook + " priority 0", "meta l4proto udp drop");
     }
 
-    void unblockUdp() throws IOException, InterruptedException {
-        run(List.of("nft", "delete", "table", "ip", "soak"), List.of());
+    void unblockUdp(String name) throws IOException, InterruptedException {
+        run("ip", "netns", "exec", network.namespace(host(name)), "nft", "flush", "ruleset");
     }
 
     boolean canSkewClocks() {
@@ -282,18 +263,13 @@ final class SoakCluster implements AutoCloseable {
         return Files.writeString(directory.resolve(member + ".clock"), offset);
     }
 
-    private static void ip(List<String> commands) throws IOException, InterruptedException {
-        run(List.of("ip", "-batch", "-"), commands);
+    private static void mount(Path directory) throws IOException, InterruptedException {
+        run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", directory.toString());
     }
 
-    private static void run(List<String> program, List<String> commands) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(program)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        try (var input = process.outputWriter()) {
-            for (String command : commands) input.write(command + "\n");
-        }
-        if (process.waitFor() != 0) throw new IOException(program.getFirst() + " failed on " + commands);
+    private static void run(String... command) throws IOException, InterruptedException {
+        if (new ProcessBuilder(command).inheritIO().start().waitFor() != 0)
+            throw new IOException(String.join(" ", command) + " failed");
     }
 
     @Override

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * scripts/long-runs soak
  * </pre>
  *
- * Properties: {@code grapevine.minutes} (120), {@code grapevine.members} (7), {@code grapevine.seed} (1), and {@code
+ * Properties: {@code grapevine.minutes} (120), {@code grapevine.members} (5), {@code grapevine.seed} (1), and {@code
  * grapevine.upgradeFrom}, an older checkout built with {@code scripts/maven -DskipTests package}, which the cluster runs
  * until the rolling restart halfway through.
  */
@@ -30,7 +30,7 @@ class SoakIT {
     @Test
     void nothingIsLostDuplicatedOrLeakedUnderFaults(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
-        // In its own namespaces, the run can add addresses, routing rules and disks without root.
+        // In its own namespaces, the run can add hosts and disks without root.
         List<String> command = new ArrayList<>(List.of("unshare", "-rnm", SoakCluster.JAVA));
         for (String name : System.getProperties().stringPropertyNames())
             if (name.startsWith("grapevine.")) command.add("-D" + name + "=" + System.getProperty(name));

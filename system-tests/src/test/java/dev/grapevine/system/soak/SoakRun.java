@@ -31,7 +31,7 @@ public final class SoakRun {
         Path current = Path.of("..").toAbsolutePath().normalize();
         Path initial = Path.of(System.getProperty("grapevine.upgradeFrom", current.toString()));
         History history = new History();
-        try (SoakCluster cluster = new SoakCluster(directory, Integer.getInteger("grapevine.members", 7), initial)) {
+        try (SoakCluster cluster = new SoakCluster(directory, Integer.getInteger("grapevine.members", 5), initial)) {
             if (!cluster.canSkewClocks()) history.log("libfaketime is not installed: no clock faults");
             ResourceUse resources = new ResourceUse(directory);
             Nemesis nemesis = new Nemesis(cluster, history, Long.getLong("grapevine.seed", 1));
@@ -81,8 +81,8 @@ public final class SoakRun {
         int expected = cluster.members().size();
         for (String agent : cluster.agents()) {
             try {
-                int byHttp = instancesByHttp(cluster.httpPort(agent));
-                int byDns = instancesByDns(cluster.dnsPort(agent));
+                int byHttp = instancesByHttp(cluster.address(agent));
+                int byDns = instancesByDns(cluster.address(agent));
                 if (byHttp != expected || byDns != expected)
                     history.violation("%s serves %d instances by HTTP and %d by DNS instead of %d"
                             .formatted(agent, byHttp, byDns, expected));
@@ -92,9 +92,10 @@ public final class SoakRun {
         }
     }
 
-    private static int instancesByHttp(int port) throws IOException, InterruptedException {
+    private static int instancesByHttp(String host) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + port + "/v1/health/service/soak?passing"))
+                        URI.create("http://" + host + ":8500/v1/health/service/soak?passing"))
+                .header("X-Consul-Token", SoakCluster.TOKEN)
                 .timeout(Duration.ofSeconds(10))
                 .build();
         try (HttpClient client = HttpClient.newHttpClient()) {
@@ -104,9 +105,9 @@ public final class SoakRun {
         }
     }
 
-    private static int instancesByDns(int port) throws IOException {
+    private static int instancesByDns(String host) throws IOException {
         Record question = Record.newRecord(Name.fromString("soak.service.grapevine."), Type.A, DClass.IN);
-        return new SimpleResolver(new InetSocketAddress("127.0.0.1", port))
+        return new SimpleResolver(new InetSocketAddress(host, 8600))
                 .send(Message.newQuery(question))
                 .getSection(Section.ANSWER)
                 .size();
