@@ -98,7 +98,9 @@ final class FlowControl {
         long startOffset = Math.max(0, log.endOffset() - batch.weight());
         long initialBytes = Math.max(MIN_INITIAL_BYTES, windowBytes() / 8);
         for (PublisherLog.Link link : log.links(context.neighbors)) {
-            link.window.openIfNew(startOffset, initialBytes);
+            // The parent reports no limit, and would otherwise seem far behind as soon as the tree changes.
+            if (counts(log, link)) link.window.openIfNew(startOffset, initialBytes);
+            else link.window.open(startOffset, initialBytes);
             // A child's acks bring its limit unasked.
             if (!link.child && counts(log, link) && link.window.takeRefresh(log.endOffset()))
                 context.send(link.peer, new TopicMessage.WindowProbe(log.key));

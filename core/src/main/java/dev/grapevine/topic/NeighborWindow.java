@@ -21,7 +21,12 @@ final class NeighborWindow {
 
     /** Lets the publisher go on for a little before a new neighbor has reported, or while it catches up. */
     void openIfNew(long endOffset, long bytes) {
-        if (initialLimit != UNKNOWN) return;
+        if (initialLimit == UNKNOWN) open(endOffset, bytes);
+    }
+
+    /** Starts afresh, as with a new neighbor. */
+    void open(long endOffset, long bytes) {
+        closedNanos = NEVER;
         initialLimit = endOffset + bytes;
         refreshOffset = endOffset + bytes / 2;
     }

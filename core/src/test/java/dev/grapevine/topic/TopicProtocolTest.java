@@ -990,4 +990,17 @@ class TopicProtocolTest {
                         && sent.message() instanceof TopicMessage.Ack ack
                         && ack.acked().getFirst().selective().contains(3L));
     }
+
+    /** A parent sends no acks. Its window must not count as used up when the tree changes. */
+    @Test
+    void aFormerParentDoesNotHoldThePublisherBack() {
+        Batch batch = Batches.single(1, BYTES);
+        while (batch.end().offset() < WINDOW) {
+            receive(B, new Payload(KEY, REMOTE, 0, 0, false, batch), 0);
+            batch = Batches.after(batch.end(), Messages.of(new byte[10_000]));
+        }
+        receive(C, new Payload(KEY, REMOTE, 0, 0, false, batch), 11_000 * MS);
+
+        assertThat(tick(12_000 * MS)).doesNotContain(new Effect.Publish<>(new TopicEvent.CutOff(REMOTE, B)));
+    }
 }
