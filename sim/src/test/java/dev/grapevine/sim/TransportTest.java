@@ -378,4 +378,17 @@ class TransportTest {
         assertThat(host(0).traffic().streamsOpened() + host(1).traffic().streamsOpened())
                 .isOne();
     }
+
+    /** A member that is short of CPU answers from a long queue, so that acks of small probes arrive while large ones still wait. */
+    @Test
+    void aLongQueueIsNotMistakenForASmallMtu() {
+        start();
+        sendFor(1, 100, BEST_EFFORT);
+        for (int step = 0; step < 600; step++) {
+            network.link(Link.LAN.latency(new Latency.Constant(step * 5_000_000L)));
+            send(1, 500 + step % 10 * 60, BEST_EFFORT);
+            run(100);
+        }
+        assertThat(node(0).reports).noneMatch(PathStatus::isMtuReduced);
+    }
 }

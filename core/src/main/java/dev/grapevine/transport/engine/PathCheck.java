@@ -28,6 +28,11 @@ final class PathCheck {
     /** Rounds in which smaller sizes were tried. */
     int searches;
 
+    /** The token of the probe that follows those of each such round. Until its ack, they may be queued rather than lost. */
+    int searchToken;
+
+    boolean isSearchAcked;
+
     /** Whether it tries other carriers too. */
     boolean isEscalated;
 

@@ -17,7 +17,7 @@ import java.util.Map;
 final class PathReporter {
     private static final int PREFERRED_FAILURES = 3;
     private static final int TCP_FAILURES = 2; // each has had its retransmissions
-    private static final int FAILED_SEARCHES = 2;
+    static final int FAILED_SEARCHES = 2;
 
     private final TransportContext context;
     private final Map<Address, PathStatus> degraded = new LinkedHashMap<>();

@@ -98,15 +98,20 @@ final class Paths {
         if (member == null ? context.host.knowsAllMembers() : !member.address().equals(peer)) return null;
         if (peer.equals(context.self.address())) return null; // a failed member had it before this node
         Carrier carrier = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? Carrier.TCP : preferred;
-        int token;
-        do token = context.newToken();
-        while (byToken.containsKey(token));
+        int token = unusedToken();
         path = new Path(peer, token, preferred, carrier, context.basePacketBytes());
         path.usedNanos = context.nowNanos;
         paths.put(peer, path);
         byToken.put(token, path);
         sweepNanos = Math.min(sweepNanos, context.nowNanos + SWEEP_INTERVAL_NANOS);
         return path;
+    }
+
+    private int unusedToken() {
+        int token;
+        do token = context.newToken();
+        while (byToken.containsKey(token));
+        return token;
     }
 
     /** Notes a packet of best-effort messages. Returns the probe that it must carry, if any. */
@@ -198,7 +203,7 @@ final class Paths {
             return;
         }
         check.round++;
-        if (check.searches >= SEARCH_ROUNDS) {
+        if (check.searches >= SEARCH_ROUNDS && check.isSearchAcked) {
             endSearch(path, check);
         } else if (check.round > LAST_ROUND) {
             endCheck(path, check, false);
@@ -239,9 +244,13 @@ final class Paths {
     }
 
     private void probeSmallerSizes(Path path, PathCheck check) {
-        check.searches++;
+        if (check.searches++ == 0) {
+            check.searchToken = unusedToken();
+            byToken.put(check.searchToken, path);
+        }
         for (int bytes : PathCheck.sizesBetween(check.ackedBytes, check.packetBytes))
             carriers.probeUdp(path.peer, path.token, bytes);
+        carriers.probeUdp(path.peer, check.searchToken, MIN_PACKET_BYTES);
     }
 
     private void endSearch(Path path, PathCheck check) {
@@ -250,7 +259,7 @@ final class Paths {
         long backoff = context.jitteredNanos(Backoff.delay(1, 2L * path.failedSearches++, 1 << 16));
         path.nextSearchNanos = context.nowNanos + Math.min(backoff, SEARCH_INTERVAL_NANOS);
         endCheck(path, check, shrinks);
-        if (!reporter.isSettled(path)) search(path); // it may have been loss
+        if (path.failedSearches < PathReporter.FAILED_SEARCHES) search(path); // it may have been loss
         reporter.update(path);
     }
 
@@ -258,6 +267,7 @@ final class Paths {
         path.check = null;
         timers.cancel(new Timer(path, false));
         if (check.isEscalated) escalated--;
+        if (check.searches > 0) byToken.remove(check.searchToken);
         if (resends) for (byte[] messages : check.retained()) resend.accept(path.peer, messages);
     }
 
@@ -274,6 +284,7 @@ final class Paths {
     boolean onAck(PathAck ack, Carrier via) {
         Path path = byToken.get(ack.token());
         if (path == null) return false;
+        if (ack.token() != path.token && path.check != null) path.check.isSearchAcked = true;
         if (ack.packetBytes() == PathAck.NO_UDP && !path.preferred.isTcp()) {
             path.preferred = Carrier.TCP;
             path.preferredFailures = 0;
