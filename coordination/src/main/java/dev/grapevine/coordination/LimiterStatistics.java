@@ -1,7 +1,7 @@
 package dev.grapevine.coordination;
 
 import dev.grapevine.NodeHealth;
-import dev.grapevine.coordination.engine.Verdict;
+import dev.grapevine.coordination.engine.ChargeResult;
 import dev.grapevine.management.CoordinationReport.LimiterInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,18 +34,18 @@ final class LimiterStatistics implements NodeHealth.Check {
     private final Map<String, Counts> byName = new ConcurrentSkipListMap<>();
     private final AtomicLong seconds = new AtomicLong();
 
-    void add(String limiter, RateLimit limit, Verdict verdict) {
+    void add(String limiter, RateLimit limit, ChargeResult result) {
         long now = seconds.get();
         Counts counts = byName.computeIfAbsent(limiter, name -> new Counts(limit));
         counts.limit = limit;
         counts.lastSecond = now;
-        if (verdict.remaining() >= 0) {
-            (verdict.waitNanos() == 0 ? counts.allowed : counts.denied).increment();
+        if (result.remaining() >= 0) {
+            (result.waitNanos() == 0 ? counts.allowed : counts.denied).increment();
             return;
         }
         counts.fallbacks.increment();
         Outage before = outageOf(counts);
-        counts.outage = new Outage(before == null ? now : before.firstSecond, now, verdict.equals(Verdict.NO_ROOM));
+        counts.outage = new Outage(before == null ? now : before.firstSecond, now, result.equals(ChargeResult.NO_ROOM));
     }
 
     private @Nullable Outage outageOf(Counts counts) {

@@ -2,7 +2,7 @@ package dev.grapevine.coordination;
 
 import dev.grapevine.Metric;
 import dev.grapevine.coordination.engine.Charge;
-import dev.grapevine.coordination.engine.Verdict;
+import dev.grapevine.coordination.engine.ChargeResult;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -71,7 +71,7 @@ public final class RateLimiter {
         Charge charge = new Charge(hash(key), nanosPerPermit, limit.burst(), permits);
         Call<Decision> call = new Call<>(runner, "ask rate limiter", name);
         return call.start(machine -> machine.limits()
-                .take(charge, timeoutNanos, verdict -> call.end(future -> future.complete(decide(verdict)))));
+                .take(charge, timeoutNanos, result -> call.end(future -> future.complete(decide(result)))));
     }
 
     /** Keys often come from clients, who must not find one that shares the bucket of another. */
@@ -87,12 +87,12 @@ public final class RateLimiter {
         }
     }
 
-    private Decision decide(Verdict verdict) {
-        statistics.add(name, limit, verdict);
-        if (verdict.remaining() >= 0) {
-            count(verdict.waitNanos() == 0 ? "allowed" : "denied");
+    private Decision decide(ChargeResult result) {
+        statistics.add(name, limit, result);
+        if (result.remaining() >= 0) {
+            count(result.waitNanos() == 0 ? "allowed" : "denied");
             return new Decision(
-                    verdict.waitNanos() == 0, verdict.remaining(), Duration.ofNanos(verdict.waitNanos()), false);
+                    result.waitNanos() == 0, result.remaining(), Duration.ofNanos(result.waitNanos()), false);
         }
         count(limit.failsOpen() ? "failed_open" : "failed_closed");
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Breaks real Consul clusters, and compares the inspector's verdict with what the {@code consul} command gets. */
+/** Breaks real Consul clusters, and compares the inspector's health with what the {@code consul} command gets. */
 @Tag("long")
 @Timeout(400)
 class ConsulOutageDrillIT {
@@ -43,7 +43,7 @@ class ConsulOutageDrillIT {
     void fewerServersThanExpectedHaveStarted() throws Exception {
         for (int host = 1; host <= 2; host++) cluster.start(host, ONE_OF_THREE);
         cluster.awaitServing(1, false);
-        assertThat(verdict(1)).contains("is down", "No cluster leader", "bootstrap_expect is 3");
+        assertThat(health(1)).contains("is down", "No cluster leader", "bootstrap_expect is 3");
         cluster.start(3, ONE_OF_THREE);
         awaitHealthy();
     }
@@ -54,10 +54,10 @@ class ConsulOutageDrillIT {
         for (int host = 1; host <= 3; host++)
             cluster.reject(host, "ip saddr != " + cluster.network.gateway() + " tcp dport 8300");
         for (int host = 1; host <= 3; host++) cluster.awaitServing(host, false);
-        assertThat(verdict(1)).contains("is down", "No cluster leader");
+        assertThat(health(1)).contains("is down", "No cluster leader");
         for (int host = 1; host <= 3; host++)
             cluster.network.addChain(host, "filter hook input priority 0", "tcp dport 8300 drop");
-        assertThat(verdict(1)).contains("is unknown", "cannot connect to RPC port 8300");
+        assertThat(health(1)).contains("is unknown", "cannot connect to RPC port 8300");
     }
 
     @Test
@@ -66,7 +66,7 @@ class ConsulOutageDrillIT {
         int follower = cluster.follower();
         blockRpcFrom(follower);
         assertThat(cluster.succeeds(1, "kv", "put", "k", "v")).isTrue();
-        assertThat(verdict(1)).contains("is down", "read through n" + follower + " fails");
+        assertThat(health(1)).contains("is down", "read through n" + follower + " fails");
     }
 
     @Test
@@ -75,7 +75,7 @@ class ConsulOutageDrillIT {
         for (int host = 1; host <= 2; host++) cluster.awaitServing(host, true);
         cluster.run(1, "kv", "put", "k", "v");
         assertThat(cluster.succeeds(2, "kv", "get", "k")).isFalse();
-        assertThat(verdict(1)).contains("is down", "n1, n2 each lead");
+        assertThat(health(1)).contains("is down", "n1, n2 each lead");
     }
 
     @Test
@@ -87,7 +87,7 @@ class ConsulOutageDrillIT {
                 new ProcessBuilder(
                         "prlimit", "--pid=" + cluster.agent(follower).handle().pid(), "--fsize=1"));
         cluster.run(1, "kv", "put", "k", "v");
-        assertThat(verdict(1)).contains("is degraded", "the log of n" + follower);
+        assertThat(health(1)).contains("is degraded", "the log of n" + follower);
         assertThat(cluster.succeeds(follower, "kv", "get", "-stale", "k")).isFalse();
     }
 
@@ -96,10 +96,10 @@ class ConsulOutageDrillIT {
         cluster.startServers("");
         cluster.run(3, "leave");
         cluster.awaitServing(1, true);
-        assertThat(verdict(1)).contains("is degraded", "survives no further failure");
+        assertThat(health(1)).contains("is degraded", "survives no further failure");
         cluster.agent(2).close();
         cluster.awaitServing(1, false);
-        assertThat(verdict(1)).contains("is down");
+        assertThat(health(1)).contains("is down");
     }
 
     @Test
@@ -112,9 +112,9 @@ class ConsulOutageDrillIT {
         String api = cluster.network.address(3) + ":8501";
         assertThat(cluster.succeeds(3, "catalog", "services", "-http-addr=" + api))
                 .isFalse();
-        assertThat(verdict(1, "--agent", api)).contains("is down", api);
+        assertThat(health(1, "--agent", api)).contains("is down", api);
         blockRpcFrom(2);
-        assertThat(verdict(1)).contains("is down", "HTTP API of n2");
+        assertThat(health(1)).contains("is down", "HTTP API of n2");
     }
 
     @Test
@@ -142,12 +142,12 @@ class ConsulOutageDrillIT {
         String certificate = "--client-cert=" + directory.resolve("dc1-client-consul-0.pem");
         String key = "--client-key=" + directory.resolve("dc1-client-consul-0-key.pem");
         cluster.awaitServing(1, true);
-        verdict(0, ca, certificate, key);
-        assertThat(verdict(1)).contains("is unknown", "--ca-file");
-        assertThat(verdict(1, ca, certificate, key, "--tls-server-name=other")).contains("TLS failed");
+        health(0, ca, certificate, key);
+        assertThat(health(1)).contains("is unknown", "--ca-file");
+        assertThat(health(1, ca, certificate, key, "--tls-server-name=other")).contains("TLS failed");
         cluster.start(2);
         cluster.awaitServing(2, false);
-        assertThat(verdict(1, ca, certificate, key)).contains("is degraded", "no registration by n2");
+        assertThat(health(1, ca, certificate, key)).contains("is degraded", "no registration by n2");
     }
 
     @Test
@@ -155,16 +155,16 @@ class ConsulOutageDrillIT {
         String acls = "primary_datacenter = \"dc1\", acl { enabled = true, default_policy = \"deny\" }";
         cluster.start(1, ONLY_SERVER, acls, "acl { tokens { master = \"secret\" } }");
         awaitHealthy();
-        assertThat(verdict(1, "--probe-writes")).contains("is unknown", "key:write");
+        assertThat(health(1, "--probe-writes")).contains("is unknown", "key:write");
         cluster.start(2, acls, "acl { tokens { agent = \"secret\" } }");
         cluster.agent(2).awaitOutput("Synced node info");
-        assertThat(verdict(1)).contains("is unknown", "node:read");
+        assertThat(health(1)).contains("is unknown", "node:read");
         ProcessBuilder withToken = Distribution.process("inspect", "serf", contact(), "--once", "--probe-writes");
         withToken.environment().put("CONSUL_HTTP_TOKEN", "secret");
         ChildProcess.run(0, withToken);
         cluster.start(3, acls, OPEN_API, "acl { tokens { default = \"deleted\" } }");
         cluster.awaitServing(3, false);
-        assertThat(verdict(1)).contains("is down", "ACL not found");
+        assertThat(health(1)).contains("is down", "ACL not found");
     }
 
     @Test
@@ -177,11 +177,11 @@ class ConsulOutageDrillIT {
                 for (int i = 0; i < 30; i++) cluster.run(4, "kv", "put", "k", "v" + i);
                 return null;
             });
-            while (!writer.isDone()) verdict(0, "--probe-writes");
+            while (!writer.isDone()) health(0, "--probe-writes");
             writer.get();
         }
         assertThat(cluster.run(1, "kv", "get", "-keys").strip()).isEqualTo("k");
-        within(LIMIT).untilAsserted(() -> verdictOf(cluster.network.address(1) + ":8302", 0));
+        within(LIMIT).untilAsserted(() -> healthOf(cluster.network.address(1) + ":8302", 0));
     }
 
     private void blockRpcFrom(int client) throws IOException {
@@ -192,19 +192,19 @@ class ConsulOutageDrillIT {
 
     private void awaitHealthy() {
         cluster.awaitServing(1, true);
-        within(LIMIT).pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> verdict(0));
+        within(LIMIT).pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> health(0));
     }
 
     private String contact() {
         return cluster.network.address(1) + ":8301";
     }
 
-    private String verdict(int expectedCode, String... options) {
-        return verdictOf(contact(), expectedCode, options);
+    private String health(int expectedCode, String... options) {
+        return healthOf(contact(), expectedCode, options);
     }
 
     /** Returns the first line of the inspector's output. */
-    private static String verdictOf(String contact, int expectedCode, String... options) {
+    private static String healthOf(String contact, int expectedCode, String... options) {
         String[] line = Stream.concat(Stream.of("inspect", "serf", contact, "--once"), Stream.of(options))
                 .toArray(String[]::new);
         StringWriter out = new StringWriter();

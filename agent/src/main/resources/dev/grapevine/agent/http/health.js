@@ -24,7 +24,7 @@ export function silentMembers(report, members) {
 }
 
 /** The line in the header of every view; null until it is known. */
-export function verdict({ health, members }) {
+export function overallHealth({ health, members }) {
   if (health.error) return { status: 'unknown', message: 'The health of the members is unknown: ' + health.error };
   if (!health.data || !members.data) return null;
   const found = faults(health.data.members);

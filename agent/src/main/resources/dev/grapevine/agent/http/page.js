@@ -1,7 +1,7 @@
 // The dashboard of an agent, of `grapevine ui` or of an inspector: the header, and the view that the URL names.
 import { embedded, useResource } from './api.js';
 import { Events } from './events.js';
-import { verdict } from './health.js';
+import { overallHealth } from './health.js';
 import { Keys } from './keys.js';
 import { Member } from './member.js';
 import { Members } from './members.js';
@@ -67,7 +67,7 @@ function App() {
   const summary = useResource(isGrapevine && 'summary', { pollMillis: isAgent ? 10000 : 2000 });
   const members = useMemo(() => withReplacements(listed, summary.data?.replaced), [listed, summary.data]);
   const health = useReport(isGrapevine && 'health', {}, members);
-  const banner = isGrapevine ? verdict({ health, members }) : state.data?.health;
+  const banner = isGrapevine ? overallHealth({ health, members }) : state.data?.health;
   const flags = { isGrapevine, isAgent };
   const views = VIEWS.filter(view => !view.needs || flags[view.needs]);
   const view = views.find(({ path }) => path === route.view);

@@ -28,7 +28,7 @@ final class EpidemicPage {
         Page page = new Page(result.title());
         if (!result.finished()) page.outcome(false, "Interrupted: the statistics cover only the finished runs.");
         if (summary.runs() == 0) return page.text("No run finished.");
-        addVerdict(page, result);
+        addOutcome(page, result);
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put(result.unit() + ": min / median / p99 / max", quantiles(summary, Double.MIN_VALUE, 0.5, 0.99, 1));
         fields.put("million contacts per second", result.contactsPerSecond() / 1e6);
@@ -49,7 +49,7 @@ final class EpidemicPage {
         return page.reproduceWith(result.options().commandLine(result.seed()));
     }
 
-    private static void addVerdict(Page page, EpidemicResult result) {
+    private static void addOutcome(Page page, EpidemicResult result) {
         Summary summary = result.summary();
         double residue = summary.residue().mean();
         String reach = residue == 0

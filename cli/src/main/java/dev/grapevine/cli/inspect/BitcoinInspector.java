@@ -161,8 +161,8 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
         }
         warnings.addAll(0, health.warnings());
         List<String> notes = new ArrayList<>(BitcoinRenderer.clientSummary(members));
-        ClusterHealth verdict = health.health();
-        if (verdict.status() == ClusterHealth.Status.HEALTHY) { // they are about stragglers, which do not count
+        ClusterHealth overall = health.health();
+        if (overall.status() == ClusterHealth.Status.HEALTHY) { // they are about stragglers, which do not count
             notes.addAll(warnings);
             warnings.clear();
         }
@@ -174,7 +174,7 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
         String source = report.peers().isEmpty()
                 ? named.getFirst().toString()
                 : report.peers().getFirst().address().toString();
-        return new InspectionSnapshot("Bitcoin", source, verdict, members, List.of(), warnings, events, notes);
+        return new InspectionSnapshot("Bitcoin", source, overall, members, List.of(), warnings, events, notes);
     }
 
     private String describeFailure(Node node, NetworkReport report) {

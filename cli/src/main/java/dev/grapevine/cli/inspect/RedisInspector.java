@@ -166,7 +166,7 @@ final class RedisInspector {
         return view;
     }
 
-    /** No server describes the cluster, but one is there and serves no client, which is a verdict. */
+    /** No server describes the cluster, but one is there and serves no client, so it is down. */
     private static final class TurnedAwayException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -205,7 +205,7 @@ final class RedisInspector {
             }
             for (String id : List.copyOf(replies.keySet())) if (wasRemoved(id)) replies.remove(id);
             contactResponds &= replies.containsKey(contactId);
-            // What only the given address reveals would make the verdict depend on which server was given.
+            // What only the given address reveals would make the health status depend on which server was given.
             if (replies.keySet().stream().anyMatch(atListedAddress::contains))
                 replies.keySet().retainAll(atListedAddress);
             RedisTopology cluster = new RedisTopology(replies, errors);

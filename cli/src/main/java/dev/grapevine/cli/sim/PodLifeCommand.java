@@ -111,7 +111,7 @@ public final class PodLifeCommand implements Callable<Integer> {
         Report report = life.run(day -> onDays.accept(day - last.getAndSet(day)));
         onDays.accept(days - last.get());
         if (seeds > 1 && !report.passed())
-            spec.commandLine().getErr().println(report.verdict()); // many seeds take long
+            spec.commandLine().getErr().println(report.outcome()); // many seeds take long
 
         return report;
     }

@@ -7,14 +7,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 
-/** Renders the result of {@code sim pod-life}: the verdict, and then the timeline. */
+/** Renders the result of {@code sim pod-life}: the outcome, and then the timeline. */
 final class PodLifePage {
     private static final int BINS = 30;
 
     private PodLifePage() {}
 
     static Page of(Report run) {
-        Page page = new Page("pod-life: " + service(run) + ", seed " + run.seed()).outcome(run.passed(), run.verdict());
+        Page page = new Page("pod-life: " + service(run) + ", seed " + run.seed()).outcome(run.passed(), run.outcome());
         if (run.lastDay() != null)
             page.text("At the end, heap is " + growth(run, Report.Usage::heapBytes) + " and idle traffic "
                     + growth(run, Report.Usage::sentBytesPerSecond) + " times that of the first day.");
@@ -36,7 +36,7 @@ final class PodLifePage {
         List<Report> failed = runs.stream().filter(run -> !run.passed()).toList();
         Page page = new Page("pod-life: " + runs.size() + " seeds")
                 .outcome(failed.isEmpty(), (runs.size() - failed.size()) + " of " + runs.size() + " seeds passed.");
-        for (Report run : failed) page.outcome(false, run.verdict());
+        for (Report run : failed) page.outcome(false, run.outcome());
         page.histogram(
                 "Recovery",
                 "The longest time in each run from the end of an event until everything worked.",

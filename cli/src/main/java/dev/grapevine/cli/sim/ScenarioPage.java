@@ -54,7 +54,7 @@ final class ScenarioPage {
     static Page of(RunCommand.Result result, ScenarioRun run, @Nullable Timeline timeline) {
         Page page =
                 new Page(result.scenario() + ": " + Numbers.format(result.nodes()) + " nodes, seed " + result.seed());
-        addVerdict(page, result);
+        addOutcome(page, result);
         Ownership ownership = run.ownership();
         if (ownership == null) addMembership(page, result, run, timeline);
         else {
@@ -68,7 +68,7 @@ final class ScenarioPage {
         return page.reproduceWith(result.replay());
     }
 
-    private static void addVerdict(Page page, RunCommand.Result result) {
+    private static void addOutcome(Page page, RunCommand.Result result) {
         for (String violation : result.violations()) page.outcome(false, "VIOLATED " + violation);
         if (!result.finished()) page.outcome(false, "Interrupted: the metrics cover only part of the run.");
         if (result.violations().isEmpty())

@@ -143,7 +143,7 @@ public final class WhatIfCommand implements Callable<Integer> {
     private static Page page(Result result, Map<String, String> changes) {
         Page page = new Page("What if: " + Numbers.count(result.nodes(), "recorded node") + ", "
                 + Numbers.format(result.simulatedNodes()) + " simulated");
-        addVerdict(page, result.variants());
+        addOutcome(page, result.variants());
         if (!changes.isEmpty()) page.text("With " + Point.describe(changes));
         page.records("Comparison", result.variants());
         if (result.variants().stream().anyMatch(variant -> variant.detectionSeconds() == null))
@@ -151,7 +151,7 @@ public final class WhatIfCommand implements Callable<Integer> {
         return page.text("Faults hit the same fraction of nodes as in the recording, but not the same nodes.");
     }
 
-    private static void addVerdict(Page page, List<Variant> variants) {
+    private static void addOutcome(Page page, List<Variant> variants) {
         if (variants.size() < 3) {
             page.outcome(false, "Interrupted: there is nothing to compare.");
             return;

@@ -193,12 +193,12 @@ class ScenarioCommandTest {
         "epidemic --nodes 100 --runs 2, Every run reached all",
         "epidemic --nodes 1000 --runs 2 --exchange push --rumor feedback-counter:1, The update missed"
     })
-    void aReportOpensWithTheVerdict(String options, String verdict) throws IOException {
+    void aReportOpensWithTheOutcome(String options, String outcome) throws IOException {
         Path report = directory.resolve("out.html");
         run((options.replace("FILE", file(SMALL)) + " --report " + report).split(" "));
 
-        assertThat(out.toString().lines().toList().get(1)).startsWith(verdict);
-        assertThat(report).content().containsPattern("</h1>\n<p class=.outcome \\w+.>" + verdict);
+        assertThat(out.toString().lines().toList().get(1)).startsWith(outcome);
+        assertThat(report).content().containsPattern("</h1>\n<p class=.outcome \\w+.>" + outcome);
     }
 
     private String ringThatLoses(int hosts) throws IOException {

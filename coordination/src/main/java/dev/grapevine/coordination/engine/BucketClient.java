@@ -9,10 +9,10 @@ import java.util.function.Consumer;
 public final class BucketClient {
     private final class Pending implements Runnable {
         final Message.Take take;
-        final Consumer<Verdict> onDone;
+        final Consumer<ChargeResult> onDone;
         boolean isSent; // in this epoch
 
-        Pending(Message.Take take, Consumer<Verdict> onDone) {
+        Pending(Message.Take take, Consumer<ChargeResult> onDone) {
             this.take = take;
             this.onDone = onDone;
         }
@@ -26,7 +26,7 @@ public final class BucketClient {
         /** Called at the timeout. */
         @Override
         public void run() {
-            onVerdict(take.id(), Verdict.UNDECIDED);
+            onResult(take.id(), ChargeResult.UNDECIDED);
         }
     }
 
@@ -42,12 +42,12 @@ public final class BucketClient {
     }
 
     /** Asks for tokens. In an outage that is older than the timeout, it does not wait. */
-    public void take(Charge charge, long timeoutNanos, Consumer<Verdict> onDone) {
+    public void take(Charge charge, long timeoutNanos, Consumer<ChargeResult> onDone) {
         String owner = owner(charge);
         if (group.stalledNanos(owner) >= timeoutNanos
                 || pending.size() >= Group.MAX_REQUESTS
                 || group.hasBacklog(owner)) {
-            onDone.accept(Verdict.UNDECIDED);
+            onDone.accept(ChargeResult.UNDECIDED);
             return;
         }
         Pending request = new Pending(new Message.Take(group.nextId(), charge), onDone);
@@ -56,11 +56,11 @@ public final class BucketClient {
         request.send();
     }
 
-    void onVerdict(long id, Verdict verdict) {
+    void onResult(long id, ChargeResult result) {
         Pending request = pending.remove(id);
         if (request == null) return;
         group.timers.cancel(request);
-        request.onDone.accept(verdict);
+        request.onDone.accept(result);
     }
 
     void onSessionStarted() {

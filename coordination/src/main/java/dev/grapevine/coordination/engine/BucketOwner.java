@@ -30,7 +30,7 @@ final class BucketOwner {
             group.send(from, new Message.Taken(take.id(), buckets.take(take.charge(), group.nowNanos)));
         else if (group.barrier.waitedNanos() < MAX_DEFERRAL_NANOS && deferred.size() < Group.MAX_REQUESTS)
             deferred.add(new Deferred(from, take));
-        else group.send(from, new Message.Taken(take.id(), Verdict.UNDECIDED));
+        else group.send(from, new Message.Taken(take.id(), ChargeResult.UNDECIDED));
     }
 
     void onSynced() {

@@ -24,7 +24,7 @@ public final class Frame implements Encodable {
             new Message.Busy(0, "", 0),
             new Message.Released(0),
             new Message.Take(0, new Charge(0, 1, 1, 1)),
-            new Message.Taken(0, Verdict.UNDECIDED),
+            new Message.Taken(0, ChargeResult.UNDECIDED),
             new Message.Buckets(new long[0]),
             new Message.Copy(Register.absent("")),
             new Message.Read(0, List.of(), List.of(), 0),

@@ -137,7 +137,7 @@ public final class GroupMachine {
     private void onMessage(String from, Message message) {
         switch (message) {
             case Message.Take take -> bucketOwner.onTake(from, take);
-            case Message.Taken taken -> limits.onVerdict(taken.id(), taken.verdict());
+            case Message.Taken taken -> limits.onResult(taken.id(), taken.result());
             case Message.Acquire acquire -> lockTable.onAcquire(from, acquire);
             case Message.Granted granted -> locks.onGranted(granted);
             case Message.Release release -> lockTable.onRelease(from, release);

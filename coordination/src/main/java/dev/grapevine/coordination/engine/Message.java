@@ -108,10 +108,10 @@ sealed interface Message extends Encodable {
     }
 
     /** Responds to {@link Take}. */
-    record Taken(long id, Verdict verdict) implements Message {
+    record Taken(long id, ChargeResult result) implements Message {
         @Override
         public Taken visitFields(Fields f) {
-            return new Taken(f.varint(id), verdict.visitFields(f));
+            return new Taken(f.varint(id), result.visitFields(f));
         }
     }
 

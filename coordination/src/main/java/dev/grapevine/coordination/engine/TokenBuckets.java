@@ -43,7 +43,7 @@ final class TokenBuckets {
         return size;
     }
 
-    Verdict take(Charge charge, long nowNanos) {
+    ChargeResult take(Charge charge, long nowNanos) {
         long perToken = nanosPerToken(charge, nowNanos);
         long capacityNanos = charge.capacity() * perToken;
         long debtNanos = debtNanos(charge.key(), perToken, nowNanos);
@@ -51,8 +51,8 @@ final class TokenBuckets {
         if (waitNanos == 0) debtNanos += charge.tokens() * perToken;
         // Also after a refusal, so that a changed limit sets the rate from now on.
         return put(charge.key(), debtNanos, perToken, nowNanos)
-                ? new Verdict(Math.max(0, capacityNanos - debtNanos) / perToken, waitNanos)
-                : Verdict.NO_ROOM;
+                ? new ChargeResult(Math.max(0, capacityNanos - debtNanos) / perToken, waitNanos)
+                : ChargeResult.NO_ROOM;
     }
 
     /**

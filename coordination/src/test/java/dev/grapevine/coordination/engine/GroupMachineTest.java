@@ -107,16 +107,16 @@ class GroupMachineTest {
     @Test
     void anOwnerWaitsForEveryMemberAndNamesTheSilentOne() {
         GroupMachine machine = machine();
-        List<Verdict> verdicts = new ArrayList<>();
-        machine.limits().take(new Charge(7, SECOND, 10, 1), 60 * SECOND, verdicts::add);
+        List<ChargeResult> results = new ArrayList<>();
+        machine.limits().take(new Charge(7, SECOND, 10, 1), 60 * SECOND, results::add);
         machine.end();
         machine.begin(VIEW, 21 * SECOND, 0);
         machine.onRequest("b", new Frame(2, 0, 1, List.of(new Message.Synced())));
         machine.onRequest("stranger", new Frame(1, 0, 0, List.of(new Message.Synced())));
         assertThat(machine.silentMembers(20 * SECOND)).containsExactly("b");
-        assertThat(verdicts).isEmpty();
+        assertThat(results).isEmpty();
         machine.onRequest("b", new Frame(1, 0, 1, List.of(new Message.Synced())));
-        assertThat(verdicts).containsExactly(new Verdict(9, 0));
+        assertThat(results).containsExactly(new ChargeResult(9, 0));
         assertThat(machine.silentMembers(0)).isEmpty();
     }
 

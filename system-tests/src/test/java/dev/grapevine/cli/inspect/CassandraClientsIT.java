@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Takes a real three-node ring with logins through outages that gossip hardly shows, and compares the verdict, with and
+ * Takes a real three-node ring with logins through outages that gossip hardly shows, and compares the health, with and
  * without JMX, with what Cassandra's Java driver gets. Prints both. Needs 2.5 GB of memory and about ten minutes.
  */
 @Tag("long")
@@ -56,7 +56,7 @@ class CassandraClientsIT {
     }
 
     @Test
-    void theVerdictIsWhatAClientGets() throws Exception {
+    void theHealthIsWhatAClientGets() throws Exception {
         startRing();
         aNodeStaysJoining();
         healthyRing();
@@ -110,7 +110,7 @@ class CassandraClientsIT {
         node(3).start();
         clientGets(3, READ, "NoHostAvailable");
         clientGets(1, READ, OK);
-        verdictIs(Status.DEGRADED, "is still joining");
+        healthIs(Status.DEGRADED, "is still joining");
         node(3).call(STORAGE, "joinRing", Map.of());
         node(3).call(STORAGE, "startNativeTransport", Map.of());
         clientGets(
@@ -121,7 +121,7 @@ class CassandraClientsIT {
 
     private void healthyRing() throws Exception {
         for (int host = 1; host <= 3; host++) clientGets(host, WRITE, OK);
-        whileClientRepeats(WRITE, () -> verdictIs(Status.HEALTHY, "serve clients"));
+        whileClientRepeats(WRITE, () -> healthIs(Status.HEALTHY, "serve clients"));
         administer("CREATE TABLE shop.grapevine_probe (id uuid PRIMARY KEY)");
         expect(inspect("app", false, Partitioner.MURMUR3), Status.HEALTHY, "serve clients");
         expect(inspect("guest", false, null), Status.UNKNOWN, "GRANT SELECT");
@@ -134,10 +134,10 @@ class CassandraClientsIT {
         node(3).call(STORAGE, "stopNativeTransport", Map.of());
         clientGets(3, READ, "NoHostAvailable");
         clientGets(1, READ, OK);
-        verdictIs(Status.DEGRADED, "CQL connections are refused");
+        healthIs(Status.DEGRADED, "CQL connections are refused");
         for (RealCassandra node : nodes) node.call(STORAGE, "stopNativeTransport", Map.of());
         clientGets(1, READ, "NoHostAvailable");
-        verdictIs(Status.DOWN, "no node accepts CQL clients");
+        healthIs(Status.DOWN, "no node accepts CQL clients");
         for (RealCassandra node : nodes) node.call(STORAGE, "startNativeTransport", Map.of());
     }
 
@@ -146,7 +146,7 @@ class CassandraClientsIT {
         List<Socket> idle = new ArrayList<>();
         for (RealCassandra node : nodes) idle.add(new Socket(node.address, 9042));
         clientGets(1, READ, "NoHostAvailable");
-        verdictIs(Status.DOWN, "closes the connection");
+        healthIs(Status.DOWN, "closes the connection");
         for (Socket socket : idle) socket.close();
         setOnAll(RealCassandra.DB + "StorageProxy", "NativeTransportMaxConcurrentConnections", -1L);
     }
@@ -156,7 +156,7 @@ class CassandraClientsIT {
         node(2).limitDiskUsage(98, 99);
         node(1).limitDiskUsage(98, 99);
         clientGets(1, WRITE, "disk usage exceeds");
-        verdictIs(Status.DOWN, "disk usage of " + network.address(2));
+        healthIs(Status.DOWN, "disk usage of " + network.address(2));
         node(2).set(RealCassandra.DB + "Guardrails", "DataDiskUsageMaxDiskSize", "1GiB");
         clientGets(1, WRITE, OK);
     }
@@ -170,14 +170,14 @@ class CassandraClientsIT {
         clientGets(1, read, "ReadFailure");
         whileClientRepeats(read, () -> expect(inspect("reader", true, null), Status.DOWN, "Read.Failures"));
         setOnAll(STORAGE, "TombstoneFailureThreshold", 100_000);
-        verdictIs(Status.HEALTHY, "serve clients");
+        healthIs(Status.HEALTHY, "serve clients");
     }
 
     private void writesAreStalled() throws Exception {
         String stage = "org.apache.cassandra.request:type=MutationStage";
         for (int host : List.of(2, 3)) node(host).set(stage, "MaximumPoolSize", 0);
         clientGets(1, WRITE, "WriteTimeout");
-        verdictIs(Status.DOWN, "writes wait in MutationStage");
+        healthIs(Status.DOWN, "writes wait in MutationStage");
         expect(inspect("guest", true, null), Status.DOWN, "writes wait in MutationStage");
         expect(
                 inspect("app", false, Partitioner.MURMUR3),
@@ -194,7 +194,7 @@ class CassandraClientsIT {
         String stage = "org.apache.cassandra.request:type=ReadStage";
         setOnAll(stage, "MaximumPoolSize", 0);
         clientGets(1, READ, "Time");
-        verdictIs(Status.DOWN, "no response within");
+        healthIs(Status.DOWN, "no response within");
         setOnAll(stage, "MaximumPoolSize", 32);
         for (int host = 1; host <= 3; host++) clientGets(host, READ, OK);
     }
@@ -206,13 +206,13 @@ class CassandraClientsIT {
                 "ONE ALTER TABLE shop.grapevine_probe WITH comment = '" + "x".repeat(300_000) + "'",
                 "no schema agreement");
         clientGets(1, READ, OK);
-        verdictIs(Status.DEGRADED, "the schemas disagree");
+        healthIs(Status.DEGRADED, "the schemas disagree");
     }
 
     private void theOnlyReplicaIsDown() throws Exception {
         node(3).stop();
         clientGets(1, "ONE SELECT * FROM cache.pages", "Exception");
-        verdictIs(Status.DOWN, "Cannot achieve consistency level");
+        healthIs(Status.DOWN, "Cannot achieve consistency level");
     }
 
     private RealCassandra node(int host) {
@@ -251,7 +251,7 @@ class CassandraClientsIT {
         checked.get();
     }
 
-    private void verdictIs(Status status, String reason) {
+    private void healthIs(Status status, String reason) {
         for (boolean jmx : List.of(false, true)) expect(inspect("reader", jmx, null), status, reason);
     }
 

@@ -59,7 +59,7 @@ public record Report(
     }
 
     /** Returns the outcome in one line. */
-    public String verdict() {
+    public String outcome() {
         if (!passed()) return "FAILED with seed " + seed + ": " + String.join("; ", violations);
         return String.format(
                 Locale.ROOT,
@@ -82,10 +82,10 @@ public record Report(
         return String.join(" > ", names);
     }
 
-    /** Returns the verdict, and then the timeline of events and owners. */
+    /** Returns the outcome, and then the timeline of events and owners. */
     @Override
     public String toString() {
-        StringBuilder text = new StringBuilder(verdict());
+        StringBuilder text = new StringBuilder(outcome());
         for (Event event : events)
             text.append(String.format(
                     Locale.ROOT,

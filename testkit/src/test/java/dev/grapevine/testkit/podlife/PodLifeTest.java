@@ -27,7 +27,7 @@ class PodLifeTest {
     void withoutAnArbiterTheRingStopsInTheSameWayEachTime() {
         PodLife life = PodLife.of(1).replicas(3).volumes(false).arbiter(false);
         Report report = life.run();
-        assertThat(report.verdict()).contains("FAILED", "no quorum");
+        assertThat(report.outcome()).contains("FAILED", "no quorum");
         assertThat(life.run()).isEqualTo(report);
     }
 
@@ -38,7 +38,7 @@ class PodLifeTest {
                 .volumes(false)
                 .settings(builder -> builder.arbiter(new InMemoryArbiter()))
                 .run();
-        assertThat(report.verdict()).contains("single-owner");
+        assertThat(report.outcome()).contains("single-owner");
     }
 
     @Test
@@ -52,7 +52,7 @@ class PodLifeTest {
                 throw new AssertionError("the books do not balance");
             }
         };
-        assertThat(PodLife.of(1).replicas(1).deploy(broken).run().verdict())
+        assertThat(PodLife.of(1).replicas(1).deploy(broken).run().outcome())
                 .endsWith("after 30 s, the books do not balance");
     }
 

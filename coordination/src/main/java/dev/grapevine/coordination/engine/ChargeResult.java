@@ -8,14 +8,14 @@ import dev.grapevine.wire.Fields;
  * @param remaining the whole tokens left in the bucket; negative if there is no decision
  * @param waitNanos until the bucket has enough; 0 if the tokens were taken
  */
-public record Verdict(long remaining, long waitNanos) {
+public record ChargeResult(long remaining, long waitNanos) {
     /** The bucket's owner was not reached in time, or does not know the bucket yet. */
-    public static final Verdict UNDECIDED = new Verdict(-1, 0);
+    public static final ChargeResult UNDECIDED = new ChargeResult(-1, 0);
 
     /** The owner has no memory for another bucket. */
-    public static final Verdict NO_ROOM = new Verdict(-2, 0);
+    public static final ChargeResult NO_ROOM = new ChargeResult(-2, 0);
 
-    Verdict visitFields(Fields f) {
-        return new Verdict(f.varint(remaining + 2) - 2, f.varint(waitNanos));
+    ChargeResult visitFields(Fields f) {
+        return new ChargeResult(f.varint(remaining + 2) - 2, f.varint(waitNanos));
     }
 }

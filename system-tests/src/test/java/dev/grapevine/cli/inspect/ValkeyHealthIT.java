@@ -3,7 +3,7 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.system.Prerequisites;
 
 /** Provokes the same outages in Valkey. */
-class ValkeyVerdictIT extends RedisVerdictIT {
+class ValkeyHealthIT extends RedisHealthIT {
     @Override
     String executable() throws Exception {
         return Prerequisites.condaProgram("valkey-server");

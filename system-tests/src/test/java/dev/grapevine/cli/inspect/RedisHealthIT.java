@@ -29,10 +29,10 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.params.MigrateParams;
 
-/** Provokes outages, and compares the verdict via each server with what a cluster client gets meanwhile. */
+/** Provokes outages, and compares the health via each server with what a cluster client gets meanwhile. */
 @Tag("long")
 @Timeout(240)
-class RedisVerdictIT {
+class RedisHealthIT {
     private static final String KEY = "b";
     private static final int SLOT = 3300; // of KEY, on the first master
     private static final String MEGABYTE = "x".repeat(1_000_000);
@@ -100,8 +100,8 @@ class RedisVerdictIT {
         }));
     }
 
-    /** Inspects once via each server, without retries, and expects the same verdict from all. */
-    private List<InspectionSnapshot> assertVerdict(RedisClient user, Status status, String evidence) throws Exception {
+    /** Inspects once via each server, without retries, and expects the same health from all. */
+    private List<InspectionSnapshot> assertHealth(RedisClient user, Status status, String evidence) throws Exception {
 
         List<Future<InspectionSnapshot>> running = all.stream()
                 .map(contact -> new RedisInspector(user, new RedisClient.Endpoint(addressOf(contact), List.of())))
@@ -120,7 +120,7 @@ class RedisVerdictIT {
 
     private void assertHealthy(RedisClient... users) throws Exception {
         for (RedisClient user : users)
-            assertThat(assertVerdict(user, Status.HEALTHY, "slots are served"))
+            assertThat(assertHealth(user, Status.HEALTHY, "slots are served"))
                     .flatExtracting(InspectionSnapshot::warnings)
                     .isEmpty();
     }
@@ -203,7 +203,7 @@ class RedisVerdictIT {
         await(() -> number(master, "used_memory") < number(master, "maxmemory") - 500_000);
         assertThat(write(MEGABYTE.repeat(3))).contains("OOM");
         assertThat(write("small")).isEqualTo("OK");
-        assertVerdict(ADMIN, Status.DEGRADED, "larger writes fail with OOM");
+        assertHealth(ADMIN, Status.DEGRADED, "larger writes fail with OOM");
 
         master.flushAll();
         assertThat(write(MEGABYTE.repeat(3))).isEqualTo("OK");
@@ -215,17 +215,17 @@ class RedisVerdictIT {
         limitMemory(1_500_000, "allkeys-lru");
         assertThat(write(MEGABYTE.repeat(3))).contains("OOM");
         repeat(() -> write(MEGABYTE.repeat(3)));
-        assertVerdict(ADMIN, Status.DOWN, "writes (OOM");
-        assertVerdict(MONITOR, Status.DOWN, "writes (OOM");
+        assertHealth(ADMIN, Status.DOWN, "writes (OOM");
+        assertHealth(MONITOR, Status.DOWN, "writes (OOM");
     }
 
     @Test
     void writesArePaused() throws Exception {
         master.clientPause(200_000, ClientPauseMode.WRITE);
         assertThat(write("1")).contains("timed out");
-        assertVerdict(ADMIN, Status.DOWN, "leaves writes unanswered");
-        assertVerdict(READER, Status.DOWN, "leaves writes unanswered");
-        assertVerdict(MONITOR, master.info().contains("paused_actions") ? Status.DOWN : Status.UNKNOWN, "paused");
+        assertHealth(ADMIN, Status.DOWN, "leaves writes unanswered");
+        assertHealth(READER, Status.DOWN, "leaves writes unanswered");
+        assertHealth(MONITOR, master.info().contains("paused_actions") ? Status.DOWN : Status.UNKNOWN, "paused");
         master.clientUnpause();
         assertThat(write("1")).isEqualTo("OK");
         assertHealthy(ADMIN);
@@ -235,7 +235,7 @@ class RedisVerdictIT {
     void allClientsArePaused() throws Exception {
         master.clientPause(200_000, ClientPauseMode.ALL);
         assertThat(write("1")).contains("timed out");
-        assertVerdict(ADMIN, Status.DOWN, "leaves requests unanswered");
+        assertHealth(ADMIN, Status.DOWN, "leaves requests unanswered");
     }
 
     @Test
@@ -244,11 +244,11 @@ class RedisVerdictIT {
         openSlot();
         assertThat(write("2")).isEqualTo("OK");
         assertThat(clientGets(client -> client.mget(KEY, "{b}2"))).contains("TRYAGAIN");
-        assertVerdict(ADMIN, Status.DEGRADED, "slot 3300 is left open");
+        assertHealth(ADMIN, Status.DEGRADED, "slot 3300 is left open");
 
         other.clusterSetSlotStable(SLOT);
         assertThat(clientGets(client -> client.set("{b}2", "1"))).contains("No more cluster attempts");
-        assertVerdict(ADMIN, Status.DOWN, "which is not importing");
+        assertHealth(ADMIN, Status.DOWN, "which is not importing");
 
         RedisServers.cli("--cluster", "fix", addressOf(master).toString()); // the advice works
         assertHealthy(ADMIN);
@@ -265,7 +265,7 @@ class RedisVerdictIT {
         assertThat(isServed)
                 .as("only Valkey replicates open slots")
                 .isEqualTo(master.info().contains("valkey_version"));
-        assertVerdict(ADMIN, isServed ? Status.DEGRADED : Status.DOWN, "slot 3300 is");
+        assertHealth(ADMIN, isServed ? Status.DEGRADED : Status.DOWN, "slot 3300 is");
     }
 
     @Test
@@ -274,7 +274,7 @@ class RedisVerdictIT {
         replica.clientPause(200_000, ClientPauseMode.WRITE);
         for (int i = 0; i < 29; i++) master.set(KEY, MEGABYTE);
         replica.readonly();
-        assertVerdict(ADMIN, Status.DEGRADED, addressOf(replica) + " is 29 MB behind");
+        assertHealth(ADMIN, Status.DEGRADED, addressOf(replica) + " is 29 MB behind");
         assertThat(replica.strlen(KEY)).as("a stale read").isOne();
         await(() -> master.info().contains(",lag=0"));
     }
@@ -301,8 +301,7 @@ class RedisVerdictIT {
     void aMasterIsLoading() throws Exception {
         reload(master);
         assertThat(write("1")).contains("LOADING");
-        for (InspectionSnapshot snapshot :
-                assertVerdict(ADMIN, Status.DOWN, addressOf(master) + " is loading its data"))
+        for (InspectionSnapshot snapshot : assertHealth(ADMIN, Status.DOWN, addressOf(master) + " is loading its data"))
             assertThat(snapshot.warnings().toString()).contains("Wait until").doesNotContain("Bring");
     }
 
@@ -310,7 +309,7 @@ class RedisVerdictIT {
     void aReplicaIsLoading() throws Exception {
         reload(replicate(master));
         assertThat(write("1")).isEqualTo("OK");
-        assertVerdict(ADMIN, Status.DEGRADED, "which is loading its data");
+        assertHealth(ADMIN, Status.DEGRADED, "which is loading its data");
     }
 
     @Test
@@ -322,7 +321,7 @@ class RedisVerdictIT {
                 "local start = redis.call('time')[1] repeat until redis.call('time')[1] - start > 60",
                 "0"));
         await(() -> write("1").contains("BUSY"));
-        assertVerdict(ADMIN, Status.DOWN, "refuses requests (BUSY");
+        assertHealth(ADMIN, Status.DOWN, "refuses requests (BUSY");
     }
 
     @Test
@@ -333,7 +332,7 @@ class RedisVerdictIT {
             repeat(() -> connection.sendCommand(() -> "DEBUG".getBytes(UTF_8), "SLEEP", "0.6"));
         }
         await(() -> master.slowlogLen() > 0);
-        assertVerdict(ADMIN, Status.DEGRADED, "SLOWLOG");
+        assertHealth(ADMIN, Status.DEGRADED, "SLOWLOG");
         assertThatThrownBy(() -> {
                     try (Jedis impatient = new Jedis(
                             addressOf(master).getHost(), addressOf(master).getPort(), 300)) {
@@ -347,7 +346,7 @@ class RedisVerdictIT {
     void noConnectionIsLeft() throws Exception {
         master.configSet("maxclients", "1");
         assertThat(write("1")).isNotEqualTo("OK");
-        assertVerdict(ADMIN, Status.DOWN, "max number of clients");
+        assertHealth(ADMIN, Status.DOWN, "max number of clients");
     }
 
     @Test
@@ -360,7 +359,7 @@ class RedisVerdictIT {
         repeat(() -> clientGets(read));
         boolean isCounted = master.info().contains("client_output_buffer_limit_disconnections");
         assumeTrue(isCounted, "Redis 7.0 only logs it");
-        assertVerdict(ADMIN, Status.DOWN, "disconnected clients");
+        assertHealth(ADMIN, Status.DOWN, "disconnected clients");
     }
 
     @Test
@@ -368,7 +367,7 @@ class RedisVerdictIT {
         master.configSet("maxmemory-clients", "1mb");
         assertThat(write(MEGABYTE.repeat(3))).contains("JedisConnectionException");
         repeat(() -> write(MEGABYTE.repeat(3)));
-        assertVerdict(ADMIN, Status.DOWN, "evicted_clients");
+        assertHealth(ADMIN, Status.DOWN, "evicted_clients");
     }
 
     @Test
@@ -382,7 +381,7 @@ class RedisVerdictIT {
         assertHealthy(ADMIN);
         master.configSet("cluster-announce-hostname", "redis.invalid");
         await(() -> !write("1").equals("OK"));
-        assertVerdict(ADMIN, Status.DOWN, "announced as redis.invalid");
+        assertHealth(ADMIN, Status.DOWN, "announced as redis.invalid");
     }
 
     @Test
@@ -390,16 +389,16 @@ class RedisVerdictIT {
         master.configSet("cluster-announce-port", "1");
         await(() -> all.stream().allMatch(server -> server.clusterNodes().contains(":1@")));
         assertThat(write("1")).contains("127.0.0.1:1");
-        assertVerdict(ADMIN, Status.DOWN, "127.0.0.1:1 cannot be reached");
+        assertHealth(ADMIN, Status.DOWN, "127.0.0.1:1 cannot be reached");
     }
 
     @Test
     void oneMasterHasAnotherAcl() throws Exception {
         master.aclSetUser("default", "-@write");
         assertThat(write("1")).contains("NOPERM");
-        assertVerdict(ADMIN, Status.DOWN, "NOPERM");
+        assertHealth(ADMIN, Status.DOWN, "NOPERM");
         for (Jedis server : all) server.aclSetUser("default", "-@write");
-        assertVerdict(ADMIN, Status.UNKNOWN, "NOPERM");
+        assertHealth(ADMIN, Status.UNKNOWN, "NOPERM");
     }
 
     @Test
@@ -407,9 +406,9 @@ class RedisVerdictIT {
         replicate(master);
         master.configSet("min-replicas-to-write", "2");
         master.aclSetUser("default", "-config"); // as in managed services
-        assertVerdict(READER, Status.UNKNOWN, "+config|get");
+        assertHealth(READER, Status.UNKNOWN, "+config|get");
         assertThat(write("1")).contains("NOREPLICAS");
-        assertVerdict(ADMIN, Status.DOWN, "NOREPLICAS");
+        assertHealth(ADMIN, Status.DOWN, "NOREPLICAS");
     }
 
     @Test
@@ -419,6 +418,6 @@ class RedisVerdictIT {
                 () -> assertThatThrownBy(() -> master.auth("reader", "secret")).hasMessageStartingWith("WRONGPASS");
         login.run();
         repeat(login);
-        assertVerdict(ADMIN, Status.DEGRADED, "WRONGPASS");
+        assertHealth(ADMIN, Status.DEGRADED, "WRONGPASS");
     }
 }
