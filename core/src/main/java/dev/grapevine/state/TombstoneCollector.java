@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
@@ -19,10 +20,11 @@ final class TombstoneCollector {
 
     private final StateStore store;
     private final int spareOrigins;
-    private final TreeSet<StateKey> candidates = new TreeSet<>();
+    private final TreeMap<StateKey, Boolean> candidates = new TreeMap<>(); // true for a tombstone
     private final TreeSet<StateKey> overlong = new TreeSet<>(); // the candidates with too many ended origins
     private final ArrayDeque<StateKey> sweep = new ArrayDeque<>(0); // those that the current sweep has yet to visit
     private VersionVector stable = VersionVector.EMPTY;
+    private int tombstones; // counted as they change, since every write reads it
 
     TombstoneCollector(StateStore store, int spareOrigins) {
         this.store = store;
@@ -34,19 +36,19 @@ final class TombstoneCollector {
     }
 
     int tombstones() {
-        return (int) candidates.stream()
-                .filter(key -> store.entryOf(key).isTombstone())
-                .count();
+        return tombstones;
     }
 
     /** Updates the candidates after a key's entry changed. */
     void onChanged(StateKey key, Entry entry) {
-        if (isCollectable(entry)) candidates.add(key);
-        else if (!candidates.isEmpty()) candidates.remove(key);
+        boolean isCandidate = isCollectable(entry);
+        Boolean wasTombstone = isCandidate ? candidates.put(key, entry.isTombstone()) : candidates.remove(key);
+        if (Boolean.TRUE.equals(wasTombstone)) tombstones--;
+        if (isCandidate && entry.isTombstone()) tombstones++;
         VersionVector vector = entry.context();
         if (vector.size() > MAX_ENDED_ORIGINS
                 && vector.filter(store.logs::hasEnded).size() > MAX_ENDED_ORIGINS
-                && isCollectable(entry)) overlong.add(key);
+                && isCandidate) overlong.add(key);
         else if (!overlong.isEmpty()) overlong.remove(key);
     }
 
@@ -74,7 +76,7 @@ final class TombstoneCollector {
     VersionVector requiredVersions(int maxOrigins) {
         VersionVector required = VersionVector.EMPTY;
         int sampled = 0;
-        for (StateKey key : candidates) {
+        for (StateKey key : candidates.keySet()) {
             VersionVector vector = store.entryOf(key).context();
             if (!store.hasSeen(vector)) continue;
             if (required.size() + vector.size() > maxOrigins && required.size() > 0) break;
@@ -89,7 +91,7 @@ final class TombstoneCollector {
     int collect(VersionVector seenByAll) {
         stable = seenByAll;
         sweep.clear();
-        sweep.addAll(candidates);
+        sweep.addAll(candidates.keySet());
         return step();
     }
 
@@ -117,7 +119,7 @@ final class TombstoneCollector {
         int collected = 0;
         for (StateKey key : keys) {
             Entry before = store.entryOf(key);
-            if (!candidates.contains(key) || !filter.test(before.context()) || !store.hasSeen(before.context()))
+            if (!candidates.containsKey(key) || !filter.test(before.context()) || !store.hasSeen(before.context()))
                 continue;
 
             collected++;
