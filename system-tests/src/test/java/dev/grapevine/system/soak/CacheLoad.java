@@ -18,6 +18,7 @@ final class CacheLoad {
     private final Journal journal;
     private final Path database;
     private final ClusterCache<String, Long> cache;
+    private boolean isStopped;
 
     CacheLoad(Grapevine node, Journal journal, Path database) {
         this.journal = journal;
@@ -30,7 +31,13 @@ final class CacheLoad {
         journal.every(200, () -> read("m" + ThreadLocalRandom.current().nextInt(1, members + 1)));
     }
 
-    private void update() {
+    /** An application must not change rows once it has closed the node, since it cannot evict them any more. */
+    synchronized void stop() {
+        isStopped = true;
+    }
+
+    private synchronized void update() {
+        if (isStopped) return;
         try {
             Path next = Files.writeString(database.resolve(journal.host + ".next"), String.valueOf(System.nanoTime()));
             Files.move(next, database.resolve(journal.host + ".row"), StandardCopyOption.ATOMIC_MOVE);

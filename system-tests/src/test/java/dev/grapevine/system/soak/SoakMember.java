@@ -80,12 +80,14 @@ public final class SoakMember {
     }
 
     private void run(Path directory, int members) {
+        CacheLoad cache = new CacheLoad(node, journal, directory);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             journal.onShutdown();
+            cache.stop();
             node.close();
             journal.write("closed");
         }));
-        new CacheLoad(node, journal, directory).start(members);
+        cache.start(members);
         node.initialSync(Duration.ofMinutes(5)).join();
         node.services().register(Service.named("soak").port(node.port())).join();
         node.aggregate("members").contribute(1).join();
