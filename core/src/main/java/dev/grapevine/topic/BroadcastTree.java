@@ -96,8 +96,7 @@ final class BroadcastTree {
                         && log.contiguousUpTo() > 0
                         && number > log.contiguousUpTo() + PublisherLog.MAX_AHEAD) return null;
         if (requested) gapRepair.onResponse(log, number, from);
-        if (requested
-                && (publishedNanos <= log.sinceNanos || !log.isReliable() && publishedNanos < context.joinedNanos)) {
+        if (requested && precedesStart(log, number, publishedNanos)) {
             store.skip(log, data.end(), data.topicEnds()); // batches from before this node joined are not a loss
             acks.onReceived(log, from, data);
             return null;
@@ -139,6 +138,19 @@ final class BroadcastTree {
         Address parent = log.parent;
         if (log.isReliable() && parent != null && !parent.equals(from)) acks.ackNow(log, parent, number);
         return log;
+    }
+
+    /** Returns whether a batch is older than those that this node should deliver. */
+    private boolean precedesStart(PublisherLog log, long number, long publishedNanos) {
+        if (publishedNanos <= log.sinceNanos) return true;
+        if (publishedNanos >= context.joinedNanos) return false;
+        if (!log.isReliable()) return true;
+        // If a newcomer began with one that is about to expire, the next could be gone before it arrives.
+        long windowNanos = log.publisher.windowNanos();
+        long marginNanos = Math.min(windowNanos / 10, TopicProtocol.CUT_OFF_NANOS);
+        return context.nowNanos - publishedNanos > windowNanos - marginNanos
+                && !log.gapFollowsMessage()
+                && log.retained.lowerKey(number) == null;
     }
 
     /** Returns a peer's hop count as it counts for this node. */

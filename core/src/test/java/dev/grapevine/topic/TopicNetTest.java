@@ -221,7 +221,7 @@ class TopicNetTest {
                     new Input.Received<>(
                             net.address(0),
                             new TopicMessage.Payload(
-                                    publisher.key(), publisher, 0, MINUTE_MILLIS - 1_000, true, batch)));
+                                    publisher.key(), publisher, 0, MINUTE_MILLIS - 10_000, true, batch)));
         }
         net.inject(2, new Input.Received<>(net.address(0), Batches.gone(publisher, Batches.end(5), MINUTE_MILLIS, 0)));
         assertThat(delivered(2)).hasSize(2);
@@ -287,9 +287,9 @@ class TopicNetTest {
         start(3);
         PublisherId publisherId = new PublisherId("gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
         var second = new TopicMessage.Payload(
-                publisherId.key(), publisherId, 0, MINUTE_MILLIS - 1, true, Batches.single(2, new byte[3]));
+                publisherId.key(), publisherId, 0, MINUTE_MILLIS - 10_000, true, Batches.single(2, new byte[3]));
         net.inject(2, new Input.Received<>(net.address(0), second));
-        net.run(5 * SECOND);
+        net.run(15 * SECOND);
         assertThat(delivered(2)).hasSize(1);
         assertThat(lost(2)).isEmpty();
     }
@@ -694,5 +694,23 @@ class TopicNetTest {
         long before = net.bytes();
         net.run(HOUR);
         assertThat(net.bytes() - before).isZero();
+    }
+
+    /** The oldest messages expire while they are fetched. A newcomer that began with those would report a hole after them. */
+    @Test
+    void newcomersToASteadyFlowLoseNothing() {
+        start(3);
+        net.delay(20 * MS, 200 * MS);
+        net.loss(0.1);
+        for (int i = 0; i < 900; i++) {
+            publish(0, "t", Guarantee.FIFO, new byte[3]);
+            if (i >= 700 && i % 21 == 0) net.add(1);
+            net.run(100 * MS);
+        }
+        net.run(20 * SECOND);
+        for (int node = 3; node < 12; node++) {
+            assertThat(lost(node)).isEmpty();
+            assertThat(delivered(node)).hasSizeGreaterThan(500);
+        }
     }
 }
