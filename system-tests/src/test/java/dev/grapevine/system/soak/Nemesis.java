@@ -81,9 +81,12 @@ final class Nemesis {
         });
     }
 
-    /** This is no fault, so it excuses nothing. */
+    /** This is no fault, so it excuses nothing. The hosts take turns, since their handshakes share one machine's CPU. */
     private void renewCertificates() throws Exception {
-        cluster.issueCertificates();
+        for (String name : cluster.names()) {
+            cluster.issueCertificate(name);
+            sleepOneOf(2);
+        }
         history.log("renewed all certificates");
     }
 

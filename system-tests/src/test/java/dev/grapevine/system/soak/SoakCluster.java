@@ -65,13 +65,12 @@ final class SoakCluster implements AutoCloseable {
         for (String name : names()) mount(Files.createDirectory(disk(name)));
         ca = new CertificateAuthority(directory);
         ca.create(Instant.now().plus(Duration.ofDays(365)));
-        issueCertificates();
+        for (String name : names) issueCertificate(name);
+        issueCertificate(OPERATOR);
     }
 
-    void issueCertificates() throws IOException, GeneralSecurityException {
-        Instant notAfter = Instant.now().plus(Duration.ofDays(90));
-        for (String name : names()) ca.issue(name, List.of(), notAfter);
-        ca.issue(OPERATOR, List.of(), notAfter);
+    void issueCertificate(String name) throws IOException, GeneralSecurityException {
+        ca.issue(name, List.of(), Instant.now().plus(Duration.ofDays(90)));
     }
 
     private List<String> cli(Path checkout, String identity, String... arguments) {
