@@ -308,6 +308,8 @@ public final class Topic<T> {
      * {@link Guarantee#FIFO} publishers on all members wait for it. If it has not caught up after 10 seconds they go on,
      * and messages that do not fit are dropped and reported to {@link #onLost}. A message that cannot be decoded is
      * skipped, and reported to {@link Grapevine#onDecodingFailure}.
+     *
+     * <p>To get the retained messages too, add the listener in {@link Grapevine.Builder#start(Consumer)}.
      */
     public Subscription onMessage(Consumer<? super Message<T>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");

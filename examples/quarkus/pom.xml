@@ -1,0 +1,29 @@
+<!-- A project of its own, to copy. scripts/check-release builds and tests it against the release. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>example</groupId><artifactId>grapevine-quarkus-example</artifactId><version>1</version>
+  <properties>
+    <maven.compiler.release>21</maven.compiler.release><maven.compiler.parameters>true</maven.compiler.parameters>
+    <quarkus.analytics.disabled>true</quarkus.analytics.disabled>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding><quarkus.version>3.33.1</quarkus.version>
+  </properties>
+  <dependencyManagement><dependencies>
+    <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>${quarkus.version}</version><type>pom</type><scope>import</scope></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bom</artifactId><version>0.2.0</version><type>pom</type><scope>import</scope></dependency>
+  </dependencies></dependencyManagement>
+  <dependencies>
+    <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-rest-jackson</artifactId></dependency>
+    <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-smallrye-health</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId></dependency>
+    <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-junit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.rest-assured</groupId><artifactId>rest-assured</artifactId><scope>test</scope></dependency>
+  </dependencies>
+  <build><plugins>
+    <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version></plugin>
+    <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
+      <configuration><systemPropertyVariables><java.util.logging.manager>org.jboss.logmanager.LogManager</java.util.logging.manager></systemPropertyVariables></configuration></plugin>
+    <plugin><groupId>io.quarkus</groupId><artifactId>quarkus-maven-plugin</artifactId><version>${quarkus.version}</version><extensions>true</extensions>
+      <executions><execution><goals><goal>build</goal></goals></execution></executions></plugin>
+  </plugins></build>
+</project>
