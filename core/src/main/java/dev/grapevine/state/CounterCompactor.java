@@ -95,9 +95,14 @@ final class CounterCompactor {
 
     /** Returns whether this node has the same steps. It looks at most once an interval; the proposer retries. */
     boolean agrees(long agreement) {
-        if (context.nowNanos < nextCompareNanos) return false;
+        if (context.nowNanos < nextCompareNanos || mayBeInMinority()) return false;
         nextCompareNanos = context.nowNanos + context.settings.intervalNanos();
         return agreement(steps(agreement), agreement) == agreement;
+    }
+
+    /** A side that has restarted lists nobody as failed. This ends, since its seeds and former peers may be gone for good. */
+    private boolean mayBeInMinority() {
+        return context.nowNanos < LwwTombstones.GRACE_NANOS && context.node().hasStartedInMinority();
     }
 
     /** Proposes the next steps, if that is this node's task. */
@@ -106,6 +111,7 @@ final class CounterCompactor {
         List<Compaction> steps = steps(flags);
         boolean proposes = !steps.isEmpty()
                 && !context.isJoining
+                && !mayBeInMinority()
                 && context.view.selfIndex() == 0
                 && context.view.size() >= context.members.minLive();
         long agreement = proposes ? agreement(steps, flags) : 0;

@@ -6,9 +6,11 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +59,7 @@ final class SeedList {
     private final MembershipContext context;
     private final int defaultPort; // this node's own port
     private final List<Seed> seeds = new ArrayList<>();
+    private final Set<KnownPeer> knownPeers = new LinkedHashSet<>(); // including those that are configured seeds
     private final ProvidedSeeds provided;
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
 
@@ -106,15 +109,20 @@ final class SeedList {
 
     /** Returns whether this node has never known more than half as many members as its seeds or its earlier peers suggest. */
     boolean hasStartedInMinority() {
-        return isJoining() || 2 * mostMembers <= 1 + Math.max(countOthers(true), countOthers(false));
+        Stream<Address> configured =
+                seeds.stream().filter(seed -> seed.configured).flatMap(seed -> seed.addresses.stream());
+        return isJoining()
+                || 2 * mostMembers
+                        <= 1
+                                + Math.max(
+                                        countOthers(configured),
+                                        countOthers(knownPeers.stream().map(KnownPeer::address)));
     }
 
     /** Counts one address family, since a name may list each host in both. */
-    private long countOthers(boolean configured) {
+    private long countOthers(Stream<Address> addresses) {
         Address self = context.self.member.address();
-        return seeds.stream()
-                .filter(seed -> seed.configured == configured)
-                .flatMap(seed -> seed.addresses.stream())
+        return addresses
                 .filter(address ->
                         address.v6() == self.v6() && !address.equals(self) && !ownAddresses.contains(address))
                 .distinct()
@@ -231,6 +239,7 @@ final class SeedList {
 
     /** Adds members that this node knew earlier. They are tried until it is in a cluster. */
     void addKnownPeers(List<KnownPeer> peers) {
+        knownPeers.addAll(peers);
         for (KnownPeer peer : peers) {
             Address address = peer.address();
             Seed seed = new Seed(false, address.host(), address.port(), List.of(address));
@@ -240,6 +249,7 @@ final class SeedList {
     }
 
     void forgetKnownPeer(String name) {
+        knownPeers.removeIf(peer -> peer.name().equals(name));
         for (Seed seed : seeds)
             if (!seed.configured && seed.receiver == MemberHashes.nameTag(name)) seed.addresses = List.of();
     }

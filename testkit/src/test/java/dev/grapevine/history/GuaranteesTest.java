@@ -34,6 +34,12 @@ class GuaranteesTest {
                 .isEmpty();
     }
 
+    /** In this seed a minority restarted, forgot a member that was cut off, and folded the runs that it had deleted. */
+    @Test
+    void aRestartedMinorityFoldsNoCounter() {
+        assertThat(Outcome.of(1_000_000_041_770L, false).violations()).isEmpty();
+    }
+
     /** In this seed calling initialSync again counted as a success, and so ended the report of its timeout. */
     @Test
     void aRetryDoesNotHideAFailingInitialSync() {
