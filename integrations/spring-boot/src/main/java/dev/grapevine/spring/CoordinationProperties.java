@@ -2,10 +2,12 @@ package dev.grapevine.spring;
 
 import dev.grapevine.coordination.RateLimit;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
 
 /**
  * The group in which the application's jobs, locks and rate limits live.
@@ -32,14 +34,17 @@ record CoordinationProperties(
      * A token bucket for each key.
      *
      * @param permits how many requests a key may make in each period; must be set
-     * @param period the time in which that many permits return, evenly spread
+     * @param period the time in which that many permits return, evenly spread; a number without a unit is seconds
      * @param burst how many permits a key can save up; defaults to permits
      * @param failOpen whether a request is allowed if the group gives no decision
      * @param timeout how long a request waits for a decision
      */
     record Limit(
             long permits,
-            @DefaultValue("1s") Duration period,
+
+            @DefaultValue("1s") @DurationUnit(ChronoUnit.SECONDS)
+            Duration period,
+
             @Nullable Long burst,
             @DefaultValue("true") boolean failOpen,
             @DefaultValue("1s") Duration timeout) {

@@ -32,6 +32,7 @@ class GrapevineAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     Grapevine grapevine(GrapevineProperties properties, TestIsolation test, ApplicationContext context) {
+        UnknownPropertyCheck.warn(context.getEnvironment());
         return new NodeFactory(properties, context).start(test);
     }
 

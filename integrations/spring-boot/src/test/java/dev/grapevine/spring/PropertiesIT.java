@@ -22,8 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.mock.env.MockEnvironment;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
@@ -47,6 +49,9 @@ class PropertiesIT {
                 .map(name -> "grapevine." + name.replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT))
                 .toList();
         assertThat(descriptions.keySet()).containsAll(settings);
+        MockEnvironment all = new MockEnvironment();
+        descriptions.keySet().forEach(name -> all.setProperty(name, ""));
+        assertThat(UnknownPropertyCheck.find(all)).isEmpty();
         assertThat(descriptions)
                 .allSatisfy((name, text) -> assertThat(text).as(name).isNotBlank());
     }
@@ -137,5 +142,31 @@ class PropertiesIT {
                 .run(context -> assertThat(
                                 context.getBean(GrapevineProperties.class).toString())
                         .doesNotContain(key));
+    }
+
+    @Test
+    void misspelledPropertiesAreFound() {
+        MockEnvironment environment = new MockEnvironment();
+        for (String name : List.of(
+                "seed",
+                "seeds[0]",
+                "tags.a.b",
+                "quotas[a/b]",
+                "probeInterval",
+                "coordination.rate-limits.api.permits",
+                "coordination.rate-limits.api.fail-closed")) environment.setProperty("grapevine." + name, "1");
+
+        assertThat(UnknownPropertyCheck.find(environment))
+                .containsExactlyInAnyOrder("grapevine.seed", "grapevine.coordination.rate-limits.api.fail-closed");
+    }
+
+    @Test
+    void aPeriodWithoutAUnitIsInSeconds() {
+        MockEnvironment environment = new MockEnvironment().withProperty("limit.period", "60");
+        assertThat(Binder.get(environment)
+                        .bind("limit", CoordinationProperties.Limit.class)
+                        .get()
+                        .period())
+                .hasMinutes(1);
     }
 }
