@@ -18,6 +18,10 @@ import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.engine.PeerRefused;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +36,10 @@ final class MachineHealth {
      */
     private static final long REPLAY_NANOS =
             TopicOptions.DEFAULT.retention().plusSeconds(5 + 10).toNanos();
+
+    private static final long REFUSAL_NANOS = 60_000_000_000L; // the time within which a report must end
+
+    private record Refused(String message, long untilNanos) {}
 
     /** A member list without a quorum. It changes with every failure, so only a reader puts it into words. */
     private static final class Minority {
@@ -59,6 +67,7 @@ final class MachineHealth {
 
     final RecentFaults losses = new RecentFaults();
 
+    private final Map<Address, Refused> refusals = new ConcurrentHashMap<>();
     private final NodeMachine machine;
     private final StalenessTracker staleness;
     private final long laggingAfterNanos;
@@ -100,8 +109,8 @@ final class MachineHealth {
                 havePathsChanged |= !degradedPaths.isEmpty();
                 if (change.member().status() == Status.ALIVE) refusal = "";
             }
-            case PeerRefused refused when refused.isDialed() -> refusal = refused.message();
-            case RuntimeEvent.TlsFailed failed when failed.isDialed() -> refusal = failed.message();
+            case PeerRefused refused when refused.isDialed() -> onRefused(refused.address(), refused.message());
+            case RuntimeEvent.TlsFailed failed when failed.isDialed() -> onRefused(failed.peer(), failed.message());
             case StateEvent.SetAside dropped -> losses.add(HealthReasons.setAside(dropped));
             case TopicEvent.Lost lost
             when machine.nowNanos() > REPLAY_NANOS ->
@@ -118,6 +127,30 @@ final class MachineHealth {
             case PathChanged change -> havePathsChanged = true;
             default -> {}
         }
+    }
+
+    private void onRefused(Address peer, String message) {
+        refusal = message;
+        refusals.values().removeIf(earlier -> earlier.untilNanos < machine.nowNanos());
+        refusals.put(peer, new Refused(message, machine.nowNanos() + REFUSAL_NANOS));
+    }
+
+    /** A path on which the handshake is refused looks blocked, but opening a port would not help. */
+    private List<Reason> pathReasons(List<PathStatus> paths, long nowNanos) {
+        List<PathStatus> blocked = new ArrayList<>();
+        SortedMap<String, String> refusedByMember = new TreeMap<>();
+        for (PathStatus path : paths) {
+            Refused last = refusals.get(path.address());
+            if (last == null || last.untilNanos < nowNanos) blocked.add(path);
+            else refusedByMember.put(path.member(), last.message);
+        }
+        List<Reason> reasons = new ArrayList<>(HealthReasons.of(blocked));
+        if (!refusedByMember.isEmpty())
+            reasons.add(new Reason(
+                    NodeHealth.Kind.CERTIFICATE_INVALID,
+                    List.copyOf(refusedByMember.keySet()),
+                    refusedByMember.firstEntry().getValue()));
+        return reasons;
     }
 
     /** Called on the event loop after every input. */
@@ -209,7 +242,7 @@ final class MachineHealth {
         String name = unresolvedName.get();
         if (name != null) reasons.add(HealthReasons.unresolved(name));
         List<PathStatus> paths = degradedPaths;
-        if (!paths.isEmpty()) reasons.addAll(HealthReasons.of(paths));
+        if (!paths.isEmpty()) reasons.addAll(pathReasons(paths, nowNanos));
         return reasons;
     }
 }

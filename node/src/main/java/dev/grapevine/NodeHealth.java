@@ -107,7 +107,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         DECODING_FAILED(Feature.NODE, "grapevine members --addr ADDRESS"),
         /** An operation that no other kind covers has mostly failed for 20 s, or there was an internal error in the last 40 s. */
         OPERATION_FAILING(Feature.NODE, "grapevine doctor ADDRESS"),
-        /** The node's own TLS settings refuse its certificate, for example because it has expired. */
+        /** This node's certificate is refused, for example because it has expired, or it refuses that of a live member. */
         CERTIFICATE_INVALID(Feature.CERTIFICATES, "openssl x509 -noout -text -in CERTIFICATE"),
         /** The node's certificate has less than a fifth of its lifetime left, and less than 30 days. */
         CERTIFICATE_EXPIRING(Feature.CERTIFICATES, "openssl x509 -noout -dates -in CERTIFICATE"),

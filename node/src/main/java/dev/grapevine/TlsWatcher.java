@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.runtime.CertificateExpiry;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.SharedThreads;
 import dev.grapevine.runtime.StreamTls;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -35,9 +37,6 @@ import org.slf4j.LoggerFactory;
 final class TlsWatcher implements StreamTls, NodeHealth.Check {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
-    private static final long MAX_WARNING_MILLIS = Duration.ofDays(30).toMillis();
-    private static final int WARNING_FRACTION =
-            5; // of the lifetime; cert-manager renews with a third left, SPIRE with half
 
     private static final Executor READERS =
             Executors.newCachedThreadPool(SharedThreads.of(Thread.ofPlatform().name("grapevine-tls-reload")));
@@ -169,7 +168,7 @@ final class TlsWatcher implements StreamTls, NodeHealth.Check {
         SSLContext context = provided.context();
         boolean isSame = context.equals(credentials.context());
         // A context may renew its certificate by itself, and one that is not valid yet will be.
-        if (isSame && faultOf(credentials) == null && !isExpiring()) return;
+        if (isSame && faultOf(credentials) == null && expiryWarning().isEmpty()) return;
         TlsCredentials next = TlsCredentials.check(context);
         if (isSame && next.chain().equals(credentials.chain())) {
             credentials = next;
@@ -192,11 +191,8 @@ final class TlsWatcher implements StreamTls, NodeHealth.Check {
         return refusal == null ? checked.fault() : refusal.predicate();
     }
 
-    private boolean isExpiring() {
-        long lifetimeMillis = identity.notAfterMillis()
-                - credentials.chain().getFirst().getNotBefore().getTime();
-        return identity.notAfterMillis() - System.currentTimeMillis()
-                < Math.min(lifetimeMillis / WARNING_FRACTION, MAX_WARNING_MILLIS);
+    private Optional<String> expiryWarning() {
+        return CertificateExpiry.warning(credentials.chain(), Instant.now());
     }
 
     private Instant notAfter() {
@@ -209,11 +205,10 @@ final class TlsWatcher implements StreamTls, NodeHealth.Check {
         if (fault != null)
             found.add(new Reason(
                     Kind.CERTIFICATE_INVALID, List.of(), "this node " + identity.alternativeNames() + " " + fault));
-        else if (isExpiring())
-            found.add(new Reason(
-                    Kind.CERTIFICATE_EXPIRING,
-                    List.of(),
-                    "this node's certificate expires at " + notAfter() + ": renew it"));
+        else
+            expiryWarning()
+                    .ifPresent(warning -> found.add(
+                            new Reason(Kind.CERTIFICATE_EXPIRING, List.of(), "this node's certificate " + warning)));
         if (!errors.isEmpty()) found.add(new Reason(Kind.TLS_RELOAD_FAILED, List.of(), String.join("; ", errors)));
         for (Reason reason : found) if (!reasons.contains(reason)) LOG.warn("{}: {}", name, reason.message());
         reasons = List.copyOf(found);

@@ -107,7 +107,10 @@ final class TlsCommand {
         @Parameters(paramLabel = "NAME", description = "Its common name and first subject alternative name.")
         private String name = "";
 
-        @Option(names = "--san", paramLabel = "NAME", description = "A further DNS name, URI or IP address.")
+        @Option(
+                names = "--san",
+                paramLabel = "NAME",
+                description = "A further DNS name, URI or IP address (default: those it had).")
         private List<String> alternativeNames = new ArrayList<>();
 
         Issue() {

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ public sealed interface RuntimeEvent extends Event {
     record MachineError(Throwable cause) implements RuntimeEvent {}
 
     /** A TLS handshake or record was rejected, by either side. */
-    record TlsFailed(String message, boolean isDialed) implements RuntimeEvent {}
+    record TlsFailed(Address peer, String message, boolean isDialed) implements RuntimeEvent {}
 
     /** A disk write failed. The node keeps running and retries every second; each failure is reported. */
     record DiskFailed(IOException cause) implements RuntimeEvent {}

@@ -143,7 +143,7 @@ final class TlsStream {
     private void fail(SSLException failure) {
         hasFailed = true;
         String peer = isDialed() ? remote.toString() : remote.host();
-        runner.publish(new RuntimeEvent.TlsFailed(settings.describe(peer, failure), isDialed()));
+        runner.publish(new RuntimeEvent.TlsFailed(remote, settings.describe(peer, failure), isDialed()));
         runner.counters().add(Counter.TCP_CONNECTIONS_FAILED, 1);
         connection.close();
     }

@@ -43,7 +43,8 @@ final class PathFindings {
                 check,
                 "unreachable",
                 detail,
-                "Check that the member runs and binds this address, and open UDP and TCP port " + to.port());
+                "Check that the member runs and binds this address, and open UDP and TCP port " + to.port()
+                        + ". With TLS, 'grapevine health' tells whether a certificate is refused");
     }
 
     static Finding udpBlocked(String check, Address to) {

@@ -13,6 +13,7 @@ import dev.grapevine.cli.Main;
 import dev.grapevine.system.Conditions;
 import dev.grapevine.system.NodeLog;
 import dev.grapevine.tls.PemTlsProvider;
+import dev.grapevine.tls.internal.PemFiles;
 import dev.grapevine.transport.EncryptionMode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -20,6 +21,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -336,6 +338,76 @@ class MutualTlsIT {
                     .containsPattern("a: audit: 127.0.0.1:.*CN=operator.* was refused: set the quota of 'two.lines'")
                     .containsPattern("a: audit: .*CN=operator.* forced: ")
                     .containsPattern("b: audit: .*CN=operator.* through a ");
+        }
+    }
+
+    /** Halfway through a change of CAs, the member that trusts both relays for the others. */
+    @Test
+    void aRefusalBetweenTwoMembersIsNotReportedAsAFirewall() throws IOException {
+        OpenSsl other = OpenSsl.create(directory, "other");
+        other.issue("c");
+        Path both = Files.writeString(
+                directory.resolve("both"), Files.readString(ca.certificate()) + Files.readString(other.certificate()));
+        start(Grapevine.builder("a").tls(tls("a", both)));
+        Grapevine b = start(Grapevine.builder("b").tls(tls("b")));
+        start(Grapevine.builder("c").tls(tls("c", both)));
+
+        Conditions.within(TIMEOUT)
+                .untilAsserted(() -> assertThat(b.health().reasons().toString())
+                        .contains("CERTIFICATE_INVALID", "no certificate from a trusted CA")
+                        .doesNotContain("open the port"));
+    }
+
+    @Test
+    void aFreshCertificateDoesNotHideThatItsIntermediateExpires() throws IOException {
+        OpenSsl intermediate = ca.intermediate("issuing", 1);
+        intermediate.issue("a");
+        Files.write(
+                directory.resolve("a.pem"), Files.readAllBytes(intermediate.certificate()), StandardOpenOption.APPEND);
+
+        assertThat(start(Grapevine.builder("a").tls(tls("a")))
+                        .health()
+                        .reasons()
+                        .toString())
+                .contains("CERTIFICATE_EXPIRING", "intermediate CA CN=issuing");
+    }
+
+    @Test
+    void aRenewalKeepsTheAlternativeNames() throws Exception {
+        Path pki = directory.resolve("pki");
+        for (String step : List.of("ca", "issue a --san spiffe://test/a --san fd00::1", "issue a"))
+            cli(0, "tls " + step + " --dir " + pki);
+
+        assertThat(((X509Certificate) PemFiles.certificates(pki.resolve("a.pem"))[0])
+                        .getSubjectAlternativeNames()
+                        .toString())
+                .contains("spiffe://test/a", "fd00:");
+    }
+
+    @Test
+    void anAgentReportsAnExpiredHttpsCertificate() throws IOException {
+        ca.issue("a", Instant.now().minusSeconds(60), "serverAuth");
+        Settings settings = Settings.of(
+                Map.of(
+                        "name",
+                        "a",
+                        "bind",
+                        "127.0.0.1:0",
+                        "dns.address",
+                        "",
+                        "http.address",
+                        "127.0.0.1:0",
+                        "http.certificate",
+                        directory.resolve("a.pem").toString(),
+                        "http.private-key",
+                        directory.resolve("a.key").toString()),
+                null,
+                Map.of());
+        try (Agent agent = Agent.start(settings, () -> settings)) {
+            Conditions.within(TIMEOUT)
+                    .untilAsserted(() -> assertThat(
+                                    cli(1, "health --addr " + agent.addresses().address()))
+                            .contains("http.certificate expired at"));
         }
     }
 }

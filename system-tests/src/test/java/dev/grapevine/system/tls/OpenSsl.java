@@ -56,6 +56,17 @@ record OpenSsl(Path directory, String name) {
                 + time.format(notAfter));
     }
 
+    /** Issues an intermediate CA that has been valid for years. */
+    OpenSsl intermediate(String ca, int daysLeft) throws IOException {
+        Files.writeString(directory.resolve("index"), "");
+        run("req -subj /CN=%1$s -keyout %1$s.key -out request -addext basicConstraints=critical,CA:true".formatted(ca)
+                + NEW_KEY);
+        run("ca -batch -config openssl.conf -cert %1$s.pem -keyfile %1$s.key -in request -out %2$s.pem"
+                        .formatted(name, ca)
+                + " -startdate 200101000000Z -days " + daysLeft);
+        return new OpenSsl(directory, ca);
+    }
+
     private void run(String arguments) throws IOException {
         Process process = new ProcessBuilder(("openssl " + arguments).split(" "))
                 .directory(directory.toFile())

@@ -14,6 +14,7 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Date;
 import java.util.HexFormat;
 import java.util.List;
@@ -73,7 +74,7 @@ public record CertificateAuthority(Path directory) {
     /**
      * Issues a certificate for clients and servers with a new key, replacing one of the same name.
      *
-     * @param alternativeNames DNS names, URIs or IP addresses, besides {@code name}
+     * @param alternativeNames DNS names, URIs or IP addresses, besides {@code name}; if there are none, a renewal keeps those it had
      * @throws IllegalArgumentException if there is no CA, it expires first, or a name is invalid
      */
     public void issue(String name, List<String> alternativeNames, Instant notAfter)
@@ -85,7 +86,8 @@ public record CertificateAuthority(Path directory) {
         if (notAfter.isAfter(ca.getNotAfter().toInstant()))
             throw new IllegalArgumentException("the CA expires first, at "
                     + ca.getNotAfter().toInstant() + ": ask for fewer days, or make a new CA");
-        GeneralName[] names = Stream.concat(Stream.of(name), alternativeNames.stream())
+        GeneralName[] names = Stream.concat(
+                        Stream.of(name), alternativeNames.isEmpty() ? currentNames(name) : alternativeNames.stream())
                 .distinct()
                 .map(CertificateAuthority::alternativeName)
                 .toArray(GeneralName[]::new);
@@ -105,6 +107,13 @@ public record CertificateAuthority(Path directory) {
                                 false,
                                 new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(ca))
                         .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names)));
+    }
+
+    private Stream<String> currentNames(String name) throws GeneralSecurityException {
+        if (!Files.exists(certificate(name))) return Stream.empty();
+        Collection<List<?>> names =
+                ((X509Certificate) PemFiles.certificates(certificate(name))[0]).getSubjectAlternativeNames();
+        return names == null ? Stream.empty() : names.stream().map(typeAndValue -> String.valueOf(typeAndValue.get(1)));
     }
 
     private static GeneralName alternativeName(String name) {
