@@ -30,16 +30,19 @@ final class MemberRemoval {
         List<RingInfo> affected = rings.report("", "").rings().stream()
                 .filter(ring -> names.stream().anyMatch(name -> has(ring, name)))
                 .toList();
+        List<String> risks = new ArrayList<>();
         for (String name : names) {
             Optional<Member> member = node.member(name);
-            if (member.isEmpty() && affected.stream().noneMatch(ring -> has(ring, name)))
+            if (isOnlyOnDisk(name))
+                risks.add(node.name() + " has not reached " + name
+                        + " since its start, so it may be the one that is cut off");
+            else if (member.isEmpty() && affected.stream().noneMatch(ring -> has(ring, name)))
                 throw MemberReports.unknown(node, name);
             if (member.isPresent() && member.get().isLive())
                 throw ManagementException.refused(
                         name + " is " + MemberReports.label(member.get().status())
                                 + ", and would refute even a forced removal: stop its process, and wait until it has failed");
         }
-        List<String> risks = new ArrayList<>();
         long failed = node.members().stream()
                 .filter(member -> member.status() == Status.FAILED)
                 .count();
@@ -66,6 +69,10 @@ final class MemberRemoval {
                         .toList());
     }
 
+    private boolean isOnlyOnDisk(String name) {
+        return node.member(name).isEmpty() && node.extensions().wasPeer(name);
+    }
+
     private static boolean has(RingInfo ring, String name) {
         return ring.members().stream().anyMatch(member -> member.name().equals(name));
     }
@@ -84,6 +91,11 @@ final class MemberRemoval {
                                 node.member(member).filter(Member::isLive).isPresent())
                         .distinct()
                         .toList();
+        if (isOnlyOnDisk(name))
+            targets = node.members().stream()
+                    .filter(Member::isLive)
+                    .map(Member::name)
+                    .toList();
         return peers.ask(targets, new PeerRequest.RemoveMember(name, audit))
                 .describeErrors(name + " was not removed on");
     }

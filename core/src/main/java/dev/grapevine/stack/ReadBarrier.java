@@ -134,7 +134,8 @@ public final class ReadBarrier {
     private String obstacle(int members, List<Member> silent, ProtocolContext context) {
         missing.removeIf(state::isSettled);
         if (context.hasStartedInMinority())
-            return "too few of the seeds, or of the peers in the data directory, have responded since the start";
+            return "too few of the seeds, or of the peers in the data directory, have responded since the start"
+                    + " (take seeds that are gone for good out of the settings, and restart)";
         boolean awaitsStragglers = context.nowNanos() - startNanos < STRAGGLER_NANOS
                 && silent.stream().anyMatch(Member::isLive);
         if (2 * silent.size() >= members || awaitsStragglers)

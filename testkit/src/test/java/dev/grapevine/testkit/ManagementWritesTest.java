@@ -226,4 +226,20 @@ class ManagementWritesTest {
                 .contains("InstallOwnKey")
                 .doesNotContain(NEW.base64(), new String(NEW.bytes(), StandardCharsets.ISO_8859_1));
     }
+
+    /** Allowing writes in an outage takes a restart, after which the node knows the lost members only from its disk. */
+    @Test
+    void aRestartedSurvivorCanRemoveTheMembersOfItsDataDirectory(@TempDir Path data) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            grow(cluster, 3, i -> writable(i).dataDirectory(data.resolve("node-" + i)));
+            cluster.runFor(ofSeconds(60));
+            for (int i = 0; i < 3; i++) cluster.crash(i);
+            cluster.restart(1);
+            Grapevine survivor = cluster.node(1);
+            cluster.runFor(ofSeconds(30));
+
+            assertRefused(ask(survivor, new ForceLeave(List.of("node-2"), Mode.IF_SAFE)), "since its start");
+            assertDone(ask(survivor, new ForceLeave(List.of("node-2"), Mode.FORCE)));
+        }
+    }
 }
