@@ -87,3 +87,19 @@ tests:
             exp_annotations:
               summary: carts in shop uses 85% of its quota
               runbook: docs/how-to/monitoring.md#grapevinequotanearlyfull
+
+  - name: a service is down only if all its instances are
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_service_local_instances{node="a", service_name="db", health="critical"}', values: 1x6}
+      - {series: 'grapevine_service_local_instances{node="a", service_name="db", health="passing"}', values: 0x6}
+      - {series: 'grapevine_service_local_instances{node="a", service_name="web", health="critical"}', values: 1x6}
+      - {series: 'grapevine_service_local_instances{node="b", service_name="web", health="passing"}', values: 1x6}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: GrapevineServiceDown
+        exp_alerts:
+          - exp_labels: {severity: critical, service_name: db}
+            exp_annotations:
+              summary: All instances of db fail their health checks
+              runbook: docs/how-to/monitoring.md#grapevineservicedown

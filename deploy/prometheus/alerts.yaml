@@ -127,3 +127,13 @@ groups:
         annotations:
           summary: "{{ $labels.collection }} in {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota"
           runbook: docs/how-to/monitoring.md#grapevinequotanearlyfull
+
+      - alert: GrapevineServiceDown
+        expr: >
+          sum by (namespace, job, service_name) (grapevine_service_local_instances{health="critical"}) > 0
+          unless sum by (namespace, job, service_name) (grapevine_service_local_instances{health!="critical"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "All instances of {{ $labels.service_name }} fail their health checks"
+          runbook: docs/how-to/monitoring.md#grapevineservicedown

@@ -152,6 +152,12 @@ public class Shop {
         }
     }
 
+    @PostMapping("/bugs/failing-check")
+    public void failCheck() {
+        Service.Check check = new Service.Check("disk", "disk", Service.Health.CRITICAL, "full");
+        node.services().register(Service.named("export").id("export-0").with(check));
+    }
+
     @PostMapping("/bugs/close")
     public void closeNode() {
         node.close();

@@ -20,6 +20,7 @@ record ShopFault(String name, Action inject, Action repair, List<String> alerts)
             bug("stuck-subscriber", 2, "hang/subscriber", "GrapevineTopicUnhealthy topic_stalled"),
             bug("stuck-handler", 3, "hang/handler", "GrapevineRpcUnhealthy rpc_failing"),
             bug("leaked-services", 2, "services", "GrapevineServiceUnhealthy service_not_registered"),
+            bug("failing-check", 3, "failing-check", "GrapevineServiceDown"),
             bug("failing-job", 1, "corrupt-cart", "GrapevineCoordinationUnhealthy job_failing"),
             missing("no-peers-file", "shop-1/peers", "GrapevineSeedsUnhealthy seeds_failing"),
             missing("no-denylist", "shop-3/denylist", "GrapevineCertificateUnhealthy tls_reload_failed"),
