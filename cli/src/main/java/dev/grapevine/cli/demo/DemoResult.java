@@ -57,7 +57,8 @@ record DemoResult(
         Page page = new Page("\nA rumor among " + nodes + " nodes, seed " + seed);
         page.summary(this, "exchange", "fanout", "killed", "detected");
         page.text("Periods of " + Numbers.millis(intervalMillis) + "; theory expects " + Numbers.format(expectedPeriods)
-                + " of them: " + exchange + ", fan-out " + fanout + ", periodic ticks at random phases.");
+                + " of them: " + exchange + ", fan-out " + fanout + ", periodic ticks at random phases."
+                + " Real nodes are often faster, since their probes spread rumors too.");
         page.records("Detected crashes", failures);
         page.plain(Output.bold("Propagation tree"));
         page.propagationTree(

@@ -32,11 +32,21 @@ final class EpidemicPage {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put(result.unit() + ": min / median / p99 / max", quantiles(summary, Double.MIN_VALUE, 0.5, 0.99, 1));
         fields.put("million contacts per second", result.contactsPerSecond() / 1e6);
-        fields.put("seconds", summary.wallSeconds());
+        fields.put("seconds of computing", summary.wallSeconds());
         fields.put("hash of the runs", String.format(Locale.ROOT, "%016x", summary.hash()));
         page.summary(fields);
-        page.table("Simulation and theory", List.of("", "mean", "sd of one run", "theory", "section"), rows(result));
-        page.text("Sections refer to docs/explanation/theory.md.").plain("");
+        boolean hasTheory = !Theory.referencesFor(
+                        result.epidemic(), result.experiment().dissemination())
+                .isEmpty();
+        page.table(
+                hasTheory ? "Simulation and theory" : "Simulation",
+                List.of("", "mean", "sd of one run", "theory", "section"),
+                rows(result));
+        page.text(
+                        hasTheory
+                                ? "Sections refer to docs/explanation/theory.md."
+                                : "No reference values are tabulated for these settings; try --nodes 1000 --exchange push.")
+                .plain("");
         addInfectionCurve(page, result);
         page.histogram(
                 "Runs",
