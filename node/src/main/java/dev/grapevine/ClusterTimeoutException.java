@@ -10,6 +10,7 @@ import java.util.List;
 public final class ClusterTimeoutException extends GrapevineException {
     private static final long serialVersionUID = 2;
     private static final int MAX_NAMES_IN_MESSAGE = 20;
+    private static final String MISSING = "; missing: ";
 
     private final String[] missing;
 
@@ -17,9 +18,13 @@ public final class ClusterTimeoutException extends GrapevineException {
         this(message, List.of());
     }
 
-    /** Appends the names in {@code missing}, if any, to {@code message}. */
+    /** Appends the names in {@code missing}, if any, to a {@code message} that lists none. */
     public ClusterTimeoutException(String message, Collection<String> missing) {
-        super(message + describe(missing.stream().distinct().sorted().toList()));
+        super(
+                message.contains(MISSING)
+                        ? message
+                        : message
+                                + describe(missing.stream().distinct().sorted().toList()));
         this.missing = missing.stream().distinct().sorted().toArray(String[]::new);
     }
 
@@ -40,7 +45,8 @@ public final class ClusterTimeoutException extends GrapevineException {
     private static String describe(List<String> names) {
         if (names.isEmpty()) return "";
         int shown = Math.min(names.size(), MAX_NAMES_IN_MESSAGE);
-        return "; missing: " + String.join(", ", names.subList(0, shown))
+        return MISSING
+                + String.join(", ", names.subList(0, shown))
                 + (shown < names.size() ? " and " + (names.size() - shown) + " more" : "");
     }
 }

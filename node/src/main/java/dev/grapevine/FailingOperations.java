@@ -122,7 +122,7 @@ final class FailingOperations implements NodeHealth.Check {
             case StateCommand write -> Operation.WRITE;
             case TopicCommand.Publish publish -> Operation.PUBLISH;
             case SyncCommand.Await sync -> new Operation(Kind.REPLICATION_FAILING, "initialSync", "");
-            case ReadBarrier.Await wait -> new Operation(Kind.REPLICATION_FAILING, "waits for a majority", "");
+            case ReadBarrier.Await wait -> new Operation(Kind.REPLICATION_FAILING, "readBarrier", "");
             case TopicCommand topic -> new Operation(Kind.TOPIC_STALLED, name, "");
             default -> new Operation(Kind.OPERATION_FAILING, name, "");
         };

@@ -87,7 +87,8 @@ final class GracefulLeave {
         if (result.isDrained()) return result;
         listeners.publish(result);
         boolean isExpected = drain.missing().isEmpty() && (collections > 0 || !drain.timedOut());
-        LOG.atLevel(isExpected ? Level.INFO : Level.WARN)
+        Level expected = drain.isLast() ? Level.DEBUG : Level.INFO; // when all stop, nobody can confirm anything
+        LOG.atLevel(isExpected ? expected : Level.WARN)
                 .log(
                         "{} leaves with data that no staying member has confirmed: {}{}",
                         name,

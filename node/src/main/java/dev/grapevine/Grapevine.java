@@ -189,8 +189,8 @@ public final class Grapevine implements AutoCloseable {
 
         this.rpc = new Rpc(
                 handlers, new OwnerRequests(driver, handlers, rings, this::snapshot, operations), decodingFailures);
-        this.health =
-                new HealthMonitor(this, driver, router.health(), new Readiness(this, rpc, discovery), discovery.log());
+        this.health = new HealthMonitor(
+                this, config.cluster, driver, router.health(), new Readiness(this, rpc, discovery), discovery.log());
         List.of(operations, rings, listeners, discovery, decodingFailures.recent)
                 .forEach(health::add);
 

@@ -48,6 +48,7 @@ final class HealthMonitor {
     private record Merged(List<Reason> parts, Address address, Reason sum) {}
 
     private final Grapevine node;
+    private final String cluster;
     private final Driver driver;
     private final MachineHealth machine;
     private final Readiness readiness;
@@ -56,8 +57,10 @@ final class HealthMonitor {
     private final Map<Kind, Merged> merged = new ConcurrentHashMap<>();
     private final Map<Kind, Long> loggedNanos = new EnumMap<>(Kind.class); // when last seen; used by one tick at a time
 
-    HealthMonitor(Grapevine node, Driver driver, MachineHealth machine, Readiness readiness, Logger log) {
+    HealthMonitor(
+            Grapevine node, String cluster, Driver driver, MachineHealth machine, Readiness readiness, Logger log) {
         this.node = node;
+        this.cluster = cluster;
         this.driver = driver;
         this.machine = machine;
         this.readiness = readiness;
@@ -129,7 +132,7 @@ final class HealthMonitor {
         return sum;
     }
 
-    private static Reason sum(List<Reason> reasons, Instant since, Address address) {
+    private Reason sum(List<Reason> reasons, Instant since, Address address) {
         Reason first = reasons.getFirst();
         List<String> messages = reasons.stream().map(Reason::message).distinct().toList();
         return new Reason(
@@ -138,7 +141,12 @@ final class HealthMonitor {
                 since,
                 messages.stream().limit(MAX_MESSAGES).collect(Collectors.joining("; "))
                         + (messages.size() > MAX_MESSAGES ? "; and " + (messages.size() - MAX_MESSAGES) + " more" : ""),
-                first.command().replace(" ADDRESS", " " + address));
+                withCluster(first.command().replace(" ADDRESS", " " + address)));
+    }
+
+    private String withCluster(String command) {
+        if (!command.startsWith("grapevine ") || cluster.equals("default")) return command;
+        return command + " --cluster " + (cluster.matches("[\\w.-]+") ? cluster : "'" + cluster + "'");
     }
 
     /** A reason that comes and goes is logged once. */

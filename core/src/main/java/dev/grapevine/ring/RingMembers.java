@@ -205,7 +205,8 @@ public final class RingMembers {
         for (Live entry : allAgree ? List.<Live>of() : live) {
             if (entry.ring.expected() != ownExpected)
                 return "is " + describe(ownExpected) + " here, but " + describe(entry.ring.expected()) + " at "
-                        + entry.name() + ": the highest applies, and members where it is not exclusive own nothing";
+                        + entry.name()
+                        + ": set the same number of expected members everywhere, or keys can get two owners in a partition";
             Optional<String> error = weightError(entry.member.tags());
             if (error.isPresent())
                 return "gives " + entry.name() + " the weight " + entry.ring.weight() + ": " + error.get();

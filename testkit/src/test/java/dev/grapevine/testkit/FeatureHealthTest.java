@@ -221,4 +221,13 @@ class FeatureHealthTest {
                         }));
         assertReported(cluster, Kind.RING_DEGRADED, loop::close, "jobs");
     }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aSuggestedCommandNamesTheCluster(SimulatedCluster cluster) {
+        cluster.settings(index -> Grapevine.builder("node-" + index).cluster("shop"));
+        Grapevine stranger = cluster.add();
+        cluster.runFor(Duration.ofSeconds(10));
+
+        assertThat(stranger.health().reasons().getFirst().command()).endsWith(" --cluster shop");
+    }
 }

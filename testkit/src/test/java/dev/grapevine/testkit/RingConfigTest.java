@@ -100,7 +100,7 @@ class RingConfigTest {
                 () -> !first.owns("a") && !second.owns("a") && !third.owns("a"));
         assertThat(first.configWarning())
                 .contains(
-                        "ring r is exclusive(3) here, but exclusive(5) at node-1: the highest applies, and members where it is not exclusive own nothing");
+                        "ring r is exclusive(3) here, but exclusive(5) at node-1: set the same number of expected members everywhere, or keys can get two owners in a partition");
         for (int i = 1; i < 3; i++) {
             cluster.restart(i);
             cluster.node(i).ring("r", RingOptions.exclusive(3));

@@ -8,6 +8,8 @@ import dev.grapevine.management.CoordinationReport.JobInfo;
 import dev.grapevine.management.CoordinationReport.RunInfo;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.JobAction;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -21,6 +23,8 @@ import picocli.CommandLine.Parameters;
         subcommands = {JobsCommand.Trigger.class, JobsCommand.Pause.class, JobsCommand.Resume.class},
         footer = {"  grapevine jobs --addr 10.0.0.5:7946", "  grapevine jobs invoices --json"})
 public final class JobsCommand extends CoordinationCommand {
+    private static final Duration OVERDUE = Duration.ofSeconds(10); // longer than a failover
+
     JobsCommand() {
         super(CoordinationReport.Part.JOBS);
     }
@@ -45,7 +49,7 @@ public final class JobsCommand extends CoordinationCommand {
 
     private static List<String> row(JobInfo job) {
         Optional<RunInfo> last = job.runs().stream().findFirst();
-        String next = job.paused() ? "paused" : job.members().isEmpty() ? "no member has the job" : job.nextRun();
+        String next = job.paused() ? "paused" : job.members().isEmpty() ? "no member has the job" : nextRun(job);
         return List.of(
                 job.group(),
                 oneLine(job.name()),
@@ -57,6 +61,12 @@ public final class JobsCommand extends CoordinationCommand {
                         + (job.retries().isEmpty()
                                 ? ""
                                 : "; retry " + job.retries().getFirst()));
+    }
+
+    private static String nextRun(JobInfo job) {
+        boolean isOverdue = !job.nextRun().isEmpty()
+                && Instant.parse(job.nextRun()).plus(OVERDUE).isBefore(Instant.now());
+        return job.nextRun() + (isOverdue ? " (overdue)" : "");
     }
 
     private static List<String> runRow(RunInfo run) {
