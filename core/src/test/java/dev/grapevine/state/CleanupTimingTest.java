@@ -83,6 +83,7 @@ class CleanupTimingTest {
     void peersCannotMakeANodeScanItsCountersMoreThanOnceAnInterval() {
         var context = new ReplicaContext(
                 "a", 1, StateCluster.settings(INTERVAL), Members.random(1), new StateStore(), event -> {});
+        context.begin(node);
         var counters = new CounterCompactor(context, new Watches(context, new Outbox(context, effect -> {})));
         long noSteps = 1;
         assertThat(counters.agrees(noSteps)).isTrue();

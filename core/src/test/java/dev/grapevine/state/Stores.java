@@ -129,7 +129,8 @@ final class Stores {
     }
 
     private static boolean isShared(Object value) {
-        return value instanceof Number
+        return value instanceof Boolean
+                || value instanceof Number
                 || value instanceof String
                 || value.getClass().isSynthetic()
                 || IMMUTABLE_TYPES.contains(value.getClass());

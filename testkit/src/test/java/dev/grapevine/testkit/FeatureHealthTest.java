@@ -225,9 +225,13 @@ class FeatureHealthTest {
     @GrapevineTest(nodes = 1, seeds = 1)
     void aSuggestedCommandNamesTheCluster(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).cluster("shop"));
-        Grapevine stranger = cluster.add();
-        cluster.runFor(Duration.ofSeconds(10));
+        Grapevine node = cluster.add();
+        node.onHealthCheck(() -> List.of(new NodeHealth.Reason(NodeHealth.Kind.JOB_OVERDUE, List.of(), "late")));
 
-        assertThat(stranger.health().reasons().getFirst().command()).endsWith(" --cluster shop");
+        assertThat(node.health()
+                        .reason(NodeHealth.Kind.JOB_OVERDUE)
+                        .orElseThrow()
+                        .command())
+                .endsWith(" --cluster shop");
     }
 }
