@@ -97,6 +97,9 @@ final class BroadcastTree {
                         && number > log.contiguousUpTo() + PublisherLog.MAX_AHEAD) return null;
         if (requested) gapRepair.onResponse(log, number, from);
         if (requested && precedesStart(log, number, publishedNanos)) {
+            // A member that asks for it learns this age, by which it tells a loss from a batch before its own time.
+            log.onEvicted(publishedNanos, 0);
+            log.newestNanos = Math.max(log.newestNanos, publishedNanos);
             store.skip(log, data.end(), data.topicEnds()); // batches from before this node joined are not a loss
             acks.onReceived(log, from, data);
             return null;

@@ -40,6 +40,12 @@ class GuaranteesTest {
         assertThat(Outcome.of(1_000_000_041_770L, false).violations()).isEmpty();
     }
 
+    /** In this seed a newcomer skipped a batch, and reported it as gone with the age of the one before. */
+    @Test
+    void aSkippedBatchKeepsItsAge() {
+        assertThat(Outcome.of(1_000_000_050_310L, false).violations()).isEmpty();
+    }
+
     /** In this seed calling initialSync again counted as a success, and so ended the report of its timeout. */
     @Test
     void aRetryDoesNotHideAFailingInitialSync() {
