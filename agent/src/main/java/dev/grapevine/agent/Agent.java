@@ -144,7 +144,9 @@ public final class Agent implements AutoCloseable, AgentControl {
                     .table();
             SSLContext tls = tls(settings);
             if (tls != null)
-                node.onHealthCheck(new HttpsCertificateCheck(Path.of(settings.getString("http.certificate"))));
+                node.onHealthCheck(new HttpsCertificateCheck(
+                        Path.of(settings.getString("http.certificate")),
+                        Path.of(settings.getString("http.private-key"))));
             String readToken = settings.getString("http.read-token");
             AuthFilter auth = new AuthFilter(token, readToken.isEmpty() ? null : readToken, names);
             int connections = (int) Math.min(settings.getLong("http.max-connections-per-client"), Integer.MAX_VALUE);

@@ -12,10 +12,12 @@ import java.util.stream.Stream;
 /** Reports an HTTPS certificate that is about to expire, or whose file has become unusable. */
 final class HttpsCertificateCheck implements NodeHealth.Check {
     private final Path file;
+    private final Path key;
     private volatile List<NodeHealth.Reason> reasons = List.of();
 
-    HttpsCertificateCheck(Path file) {
+    HttpsCertificateCheck(Path file, Path key) {
         this.file = file;
+        this.key = key;
     }
 
     @Override
@@ -26,6 +28,7 @@ final class HttpsCertificateCheck implements NodeHealth.Check {
     @Override
     public void onSecond() {
         try {
+            PemFiles.keyStore(file, key); // the server keeps its old certificate unless the two match
             List<X509Certificate> chain = Stream.of(PemFiles.certificates(file))
                     .map(X509Certificate.class::cast)
                     .toList();

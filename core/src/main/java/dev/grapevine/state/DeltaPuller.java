@@ -229,7 +229,6 @@ final class DeltaPuller {
             } else if (context.nowNanos < source.deadlineNanos) {
                 scheduleCheck(peer, source);
             } else {
-
                 stop(peer);
                 rounds.extend(false);
             }

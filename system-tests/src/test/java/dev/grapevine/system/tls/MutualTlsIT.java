@@ -408,6 +408,13 @@ class MutualTlsIT {
                     .untilAsserted(() -> assertThat(
                                     cli(1, "health --addr " + agent.addresses().address()))
                             .contains("http.certificate expired at"));
+
+            // The agent goes on serving the expired one if the new one does not fit the key.
+            Files.write(directory.resolve("a.pem"), Files.readAllBytes(directory.resolve("b.pem")));
+            Conditions.within(TIMEOUT)
+                    .untilAsserted(() -> assertThat(
+                                    cli(1, "health --addr " + agent.addresses().address()))
+                            .contains("TLS_RELOAD_FAILED"));
         }
     }
 }
