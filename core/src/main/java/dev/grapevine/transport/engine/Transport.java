@@ -437,6 +437,7 @@ public final class Transport {
     private void removePathUnlessMain(Address address) {
         Member holder = context.host.memberAt(address);
         if (holder == null || !holder.address().equals(address)) paths.remove(address);
+        else paths.updateReport(address);
     }
 
     // ---- encryption and counters

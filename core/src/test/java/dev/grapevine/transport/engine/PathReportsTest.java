@@ -5,6 +5,8 @@ import static dev.grapevine.transport.engine.TransportNet.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Effect;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Members;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
@@ -68,5 +70,20 @@ class PathReportsTest {
         });
         net.run(2 * SECOND);
         assertThat(results).hasSize(Diagnoses.MAX_RUNNING);
+    }
+
+    @Test
+    void aMoveEndsTheReportEvenIfAFormerMemberIsStillListedAtThatAddress() {
+        useARelay();
+        Member before = b.self;
+        Member moved = before.withAddress(Members.address(9), 1);
+        net.members.put(moved.address(), moved);
+        net.members.put(
+                before.address(),
+                Members.member(8).withAddress(before.address(), 0).withStatus(Status.LEFT, 1));
+
+        a.act(t -> t.onMemberChanged(before, moved));
+
+        assertThat(a.transport.degradedPaths()).isEmpty();
     }
 }

@@ -34,7 +34,7 @@ final class TransportNet {
 
     private record Socket(Node node, long id) {}
 
-    private final Map<Address, Member> members = new LinkedHashMap<>();
+    final Map<Address, Member> members = new LinkedHashMap<>();
     private final List<Node> nodes = new ArrayList<>();
     private final Map<Socket, Socket> otherEnds = new HashMap<>();
     private final TreeMap<Long, List<Runnable>> events = new TreeMap<>();
