@@ -20,8 +20,11 @@ import org.junit.jupiter.api.Test;
 class RelayedLeasesTest {
     private static final int MEMBERS = 40;
 
-    /** A voter's: two to each other voter, one to each zone and each child of a dead relay, a probe, an ack, and gossip to three. */
-    private static final int MAX_PACKETS = 2 * 4 + 2 + 8 + 2 + 3;
+    /**
+     * A voter's: two to each other voter, one to each zone and each child of a dead relay, a path ack to each of these
+     * every two seconds, a probe, an ack, and gossip to three.
+     */
+    private static final int MAX_PACKETS = 2 * 4 + 2 + 8 + (4 + 2 + 8) / 2 + 2 + 3;
 
     @AutoClose
     private final SimulatedCluster cluster = SimulatedCluster.of(MEMBERS, 1);
