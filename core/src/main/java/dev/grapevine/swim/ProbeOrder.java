@@ -84,12 +84,13 @@ final class ProbeOrder {
         int row = select(isNextPeriod ? selfIndex + offset(period, size) : nextIndex);
         if (table.zones() == 1) return row;
         long turn = isNextPeriod ? period : Hash.mix(lastPosition + period);
-        if (keepsTarget(row, turn)) return row;
+        if (keepsTarget(row, Math.floorDiv(period, size))) return row;
         int[] zone = zoneRows();
         return zone[offset(turn, zone.length)];
     }
 
-    private boolean keepsTarget(int row, long turn) {
+    /** Each pair of members crosses in every few rounds, so that no path stays untested by chance. */
+    private boolean keepsTarget(int row, long round) {
         boolean hasAlert = table.suspects() > 0 || table.failed() > lastFailed;
         lastFailed = table.failed();
         alertProbes = hasAlert ? ALERT_PROBES : Math.max(0, alertProbes - 1);
@@ -99,7 +100,7 @@ final class ProbeOrder {
                 Math.min(Math.min(table.liveIn(zone), table.liveIn(other)) / MEMBERS_THAT_CROSS, MAX_CROSSING_PERIOD);
         return alertProbes > 0
                 || period <= 1
-                || !other.equals(zone) && Math.floorMod(turn + table.hash(self), period) == 0;
+                || !other.equals(zone) && Math.floorMod(round + table.hash(self) + table.hash(row), period) == 0;
     }
 
     private int[] zoneRows() {

@@ -203,4 +203,15 @@ class ProbeOrderTest {
         assertThat(IntStream.generate(node::nextRow).limit(80).filter(row -> row > 40))
                 .hasSizeGreaterThan(30);
     }
+
+    @Test
+    void everyMemberOfAnotherZoneIsProbedWithinEightRounds() {
+        addMembers(40);
+        Tags west = Tags.of(Map.of("zone", "west"));
+        for (int id = 41; id <= 80; id++)
+            node.order.add(node.table.add(member(id).withTags(west, 0), Members.NO_PROVENANCE));
+        for (int i = 1; i < 80; i++) node.nextRow(); // to the end of the first round
+
+        assertThat(IntStream.generate(node::nextRow).limit(8 * 80).distinct()).hasSize(80);
+    }
 }
