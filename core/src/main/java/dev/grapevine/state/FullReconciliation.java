@@ -65,25 +65,22 @@ final class FullReconciliation {
 
     private static final class ResponderSession {
         long heardNanos;
-        long[] ids = {}; // of entries to send, ascending; a million keys would take too much time and memory
-        int nextId; // index of the first one that was not sent
+
+        @Nullable
+        UnsentEntries unsent; // until the request is answered
+
         int creditBytes; // what the peer is ready to take
-        final LinkedHashSet<StateKey> queue = new LinkedHashSet<>();
+
         final Set<StateKey> changed = new TreeSet<>(); // keys that changed before the first request
         RetiredOrigins retired = RetiredOrigins.NONE; // at the first request
         int sentCount;
         long[] missingIds = {}; // ids that the peer listed and this node lacks
-        boolean responsePending;
 
         @Nullable
         VersionVector completed; // completed versions at the first request
 
         ResponderSession(long nowNanos) {
             heardNanos = nowNanos;
-        }
-
-        boolean hasEntries() {
-            return nextId < ids.length || !queue.isEmpty();
         }
     }
 
@@ -121,10 +118,7 @@ final class FullReconciliation {
             initiatorSession.changed.add(key);
         for (ResponderSession session : responderSessions.values()) {
             if (session.completed == null && session.changed.size() <= MAX_CHANGED_KEYS) session.changed.add(key);
-            boolean wasUnsent = session.nextId < session.ids.length
-                    && !before.equals(Entry.ABSENT)
-                    && Arrays.binarySearch(session.ids, session.nextId, session.ids.length, before.id(key)) >= 0;
-            if (wasUnsent) session.queue.add(key); // its id no longer leads to it
+            if (session.unsent != null) session.unsent.onReplaced(key, before);
         }
     }
 
@@ -313,15 +307,14 @@ final class FullReconciliation {
             session.completed = store.logs.vector(log -> log.complete);
             session.retired = store.logs.retired;
         }
-        if (!fetch.allOthers()) session.queue.addAll(session.changed);
+        List<StateKey> keys = new ArrayList<>(fetch.allOthers() ? Set.of() : session.changed);
+        keys.addAll(fetch.keys());
         session.changed.clear();
-        session.ids = fetch.allOthers()
+        long[] requestedIds = fetch.allOthers()
                 ? ids.localOnly(fetch.ids())
                 : Arrays.stream(fetch.ids()).sorted().toArray();
-        session.nextId = 0;
-        session.queue.addAll(fetch.keys());
+        session.unsent = new UnsentEntries(store, session.completed, requestedIds, keys);
         if (fetch.allOthers()) session.missingIds = ids.remoteOnly(fetch.ids());
-        session.responsePending = true;
         session.creditBytes = PullWindow.MIN_BYTES;
         session.heardNanos = context.nowNanos;
     }
@@ -352,16 +345,16 @@ final class FullReconciliation {
     /** Sends a session's next message. Returns false if there is none, or no budget for it. */
     private boolean respondOnce(SessionKey key, ResponderSession session) {
         VersionVector completed = session.completed;
-        if (completed == null || !session.responsePending || session.hasEntries() && session.creditBytes <= 0)
-            return false;
+        UnsentEntries unsent = session.unsent;
+        if (completed == null || unsent == null || !unsent.isEmpty() && session.creditBytes <= 0) return false;
         if (!outbox.takeBulkTurn()) return false;
-        if (session.hasEntries()) {
-            List<KeyedEntry> items = nextBatch(session);
-            boolean awaitsPull = session.hasEntries() && session.creditBytes <= 0;
+        if (!unsent.isEmpty()) {
+            List<KeyedEntry> items = nextBatch(session, unsent);
+            boolean awaitsPull = !unsent.isEmpty() && session.creditBytes <= 0;
             outbox.sendBulk(key.peer(), new Entries(key.exchange(), items, awaitsPull), true);
             return true;
         }
-        session.responsePending = false;
+        session.unsent = null;
         VersionVector collected = store.logs.vector(log -> log.collected);
         VersionVector ages = store.logs.ages(context.nowNanos);
         outbox.send(
@@ -380,17 +373,15 @@ final class FullReconciliation {
         return true;
     }
 
-    private List<KeyedEntry> nextBatch(ResponderSession session) {
+    private List<KeyedEntry> nextBatch(ResponderSession session, UnsentEntries unsent) {
         List<KeyedEntry> items = new ArrayList<>();
         int bytes = 0;
-        while (bytes < Math.min(BATCH_BYTES, session.creditBytes) && session.hasEntries()) {
-            StateKey key = session.queue.isEmpty()
-                    ? store.keyOfId(session.ids[session.nextId++])
-                    : session.queue.removeFirst();
-            if (key == null) continue;
-            Entry entry = store.entryOf(key);
-            items.add(new KeyedEntry(key, entry));
-            bytes += 40 + key.name().length() + 20 * entry.context().size();
+        while (bytes < Math.min(BATCH_BYTES, session.creditBytes) && !unsent.isEmpty()) {
+            KeyedEntry item = unsent.poll();
+            if (item == null) continue;
+            items.add(item);
+            Entry entry = item.entry();
+            bytes += 40 + item.key().name().length() + 20 * entry.context().size();
             for (Sibling sibling : entry.siblings())
                 bytes += 20 + sibling.value().size();
         }
