@@ -10,11 +10,14 @@ import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /**
  * Checks the delivery guarantees of topics. Each process receives a message at most once, and a process that stays up
@@ -59,14 +62,23 @@ final class DeliveryChecker implements Observer {
     private final Simulation sim;
     private final NodeFactory nodes;
     private final long retentionNanos;
+    private final BooleanSupplier isForged;
+    private final Set<PublisherId> impersonated = new HashSet<>(); // never iterated
+
     private final BiConsumer<String, String> onViolation;
     private final List<ProcessRun> processes = new ArrayList<>();
     private final Map<Integer, ProcessRun> running = new TreeMap<>();
     private final Map<Source, Published> published = new LinkedHashMap<>();
 
-    DeliveryChecker(Simulation sim, NodeFactory nodes, int retentionMillis, BiConsumer<String, String> onViolation) {
+    DeliveryChecker(
+            Simulation sim,
+            NodeFactory nodes,
+            int retentionMillis,
+            BooleanSupplier isForged,
+            BiConsumer<String, String> onViolation) {
         this.sim = sim;
         this.nodes = nodes;
+        this.isForged = isForged;
         retentionNanos = retentionMillis * 1_000_000L;
         this.onViolation = onViolation;
     }
@@ -101,6 +113,11 @@ final class DeliveryChecker implements Observer {
                         published.computeIfAbsent(source, absent -> new Published(process, new ArrayList<>())).atNanos;
                 while (times.size() < message.lastSequence()) times.add(atNanos);
             }
+            // A forged message takes the number of a later real one. Only a key prevents that.
+            Published real = published.get(source);
+            if (isForged.getAsBoolean() && (real == null || real.atNanos.size() < message.lastSequence()))
+                impersonated.add(message.publisher());
+            if (impersonated.contains(message.publisher())) return;
             BitSet received = process.received.computeIfAbsent(source, absent -> new BitSet());
             if (!received.get((int) message.firstSequence(), (int) message.lastSequence() + 1)
                     .isEmpty())
@@ -141,6 +158,7 @@ final class DeliveryChecker implements Observer {
     /** Reports each message that a node neither received nor was notified about. Called at the end of a run. */
     void checkCompleteness() {
         published.forEach((source, messages) -> {
+            if (impersonated.contains(source.publisher())) return;
             for (int i = 0; i < messages.atNanos.size(); i++) {
                 long publishedNanos = messages.atNanos.get(i);
                 for (ProcessRun process : processes)

@@ -63,7 +63,8 @@ public final class ScenarioRun {
         runMetrics = new RunMetrics(sim, factory, scenario.expect);
         sim.onEvent(runMetrics);
         sim.network().link(scenario.link);
-        deliveries = new DeliveryChecker(sim, factory, scenario.retentionMillis, runMetrics::violation);
+        deliveries = new DeliveryChecker(
+                sim, factory, scenario.retentionMillis, runMetrics::isForged, runMetrics::violation);
         sim.onEvent(deliveries);
         // Forged packets can make a voter promise anything.
         leases = scenario.ringExpectedMembers == 0
