@@ -281,7 +281,9 @@ class TopicFlowTest {
                     .link(cluster.host(i), cluster.host(3), far)
                     .link(cluster.host(3), cluster.host(i), far);
         Subscriber slow = subscribers.removeLast();
-        new Publisher(cluster, 0, 1_500, 64 * KIB);
+        Publisher publisher = new Publisher(cluster, 0, 1_500, 64 * KIB);
+        // It keeps up with the small initial window, but needs 13 s for a whole one.
+        cluster.eventually("a whole window is published", CUT_OFF, () -> publisher.accepted > 200);
 
         cluster.runFor(CUT_OFF.minusSeconds(1));
         assertThat(slow.lost).isZero();

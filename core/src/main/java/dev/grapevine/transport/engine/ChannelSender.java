@@ -6,7 +6,6 @@ import dev.grapevine.transport.engine.TransportMessage.SegmentAck;
 import dev.grapevine.wire.Encodable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
@@ -42,8 +41,7 @@ final class ChannelSender {
     private final Consumer<Segment> out;
     private final Deque<ByteBuffer> unsent = new ArrayDeque<>();
     private final Deque<InFlight> inFlight = new ArrayDeque<>();
-    private final List<Encodable> held = new ArrayList<>(); // for another way, once this one is idle
-    private long heldBytes;
+    private boolean isDraining;
     private long unsentBytes;
     private long nextSequence;
     private long transmissions;
@@ -51,6 +49,7 @@ final class ChannelSender {
     private double window = INITIAL_WINDOW;
     private double slowStartLimit = WINDOW;
     private long rttNanos;
+    private boolean hasRttSample;
     private int timeouts;
     private long progressNanos;
     private long retransmitNanos = Long.MAX_VALUE;
@@ -87,22 +86,25 @@ final class ChannelSender {
         return retransmitNanos;
     }
 
-    boolean hold(Encodable messages, long maxBytes) {
-        if (unsentBytes + heldBytes > maxBytes) return false;
-        held.add(messages);
-        heldBytes += messages.sizeBytes();
-        return true;
+    /** Starts no further frame, so that the channel becomes idle and the rest can take another way in order. */
+    void drain() {
+        isDraining = true;
     }
 
-    boolean isHolding() {
-        return !held.isEmpty();
-    }
-
-    List<Encodable> takeHeld() {
-        List<Encodable> taken = List.copyOf(held);
-        held.clear();
-        heldBytes = 0;
+    /** Removes the messages that an idle channel has left unsent, and ends the draining. */
+    List<Encoded> takeUnsent() {
+        List<Encoded> taken = unsent.stream()
+                .map(frame -> Encoded.copyOf(frame.position(FrameDecoder.HEADER_BYTES)))
+                .toList();
+        unsent.clear();
+        unsentBytes = 0;
+        isDraining = false;
         return taken;
+    }
+
+    private long sendableBytes() {
+        if (!isDraining || unsent.isEmpty()) return unsentBytes;
+        return unsent.element().position() > 0 ? unsent.element().remaining() : 0;
     }
 
     /** Sends messages as one frame. */
@@ -118,8 +120,15 @@ final class ChannelSender {
 
     private void onProgress(long nowNanos) {
         progressNanos = nowNanos;
-        timeouts = 0;
+
         retransmitNanos = nowNanos + timeoutNanos();
+    }
+
+    /** Only a sample ends the backoff (Karn's algorithm), or a path slower than the timeout would never yield one. */
+    private void onRttSample(long nanos) {
+        rttNanos = hasRttSample ? rttNanos + (nanos - rttNanos) / 8 : nanos;
+        hasRttSample = true;
+        timeouts = 0;
     }
 
     private long timeoutNanos() {
@@ -130,7 +139,7 @@ final class ChannelSender {
     private void fillWindow(long nowNanos) {
         int unacked = 0;
         for (InFlight sent : inFlight) if (!sent.isAcked) unacked++;
-        for (; unsentBytes > 0 && unacked < window && inFlight.size() < WINDOW; unacked++) {
+        for (; sendableBytes() > 0 && unacked < window && inFlight.size() < WINDOW; unacked++) {
             InFlight next = new InFlight(new Segment(id, nextSequence++, take()));
             inFlight.add(next);
             transmit(next, nowNanos);
@@ -139,7 +148,7 @@ final class ChannelSender {
     }
 
     private byte[] take() {
-        byte[] bytes = new byte[(int) Math.min(segmentBytes, unsentBytes)];
+        byte[] bytes = new byte[(int) Math.min(segmentBytes, sendableBytes())];
         for (int filled = 0; filled < bytes.length; ) {
             ByteBuffer frame = unsent.element();
             int length = Math.min(frame.remaining(), bytes.length - filled);
@@ -167,7 +176,7 @@ final class ChannelSender {
             if (sent.isAcked || offset >= 0 && (offset >= WINDOW || (ack.selective() >>> offset & 1) == 0)) continue;
             sent.isAcked = true;
             latestAcked = Math.max(latestAcked, sent.transmission);
-            if (!sent.isRepeated) rttNanos += (nowNanos - sent.sentNanos - rttNanos) / 8; // Karn's algorithm
+            if (!sent.isRepeated) onRttSample(nowNanos - sent.sentNanos);
             window = Math.min(WINDOW, window + (window < slowStartLimit ? 1 : 1 / window));
         }
         if (latestAcked == 0) return;

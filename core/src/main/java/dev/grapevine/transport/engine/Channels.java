@@ -10,9 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Reliable, ordered delivery to members that TCP does not reach. It runs on best-effort packets, and so over UDP or
@@ -29,6 +29,7 @@ final class Channels {
     private final Paths paths;
     private final PacketWriter writer;
     private final Inbox inbox;
+    private final Predicate<Address> hasConnection;
     private final BiPredicate<Address, Encodable> resend;
     private final Consumer<Address> onFailed;
     private final Map<Address, ChannelSender> senders = new HashMap<>(); // never iterated
@@ -40,8 +41,10 @@ final class Channels {
             Paths paths,
             PacketWriter writer,
             Inbox inbox,
+            Predicate<Address> hasConnection,
             BiPredicate<Address, Encodable> resend,
             Consumer<Address> onFailed) {
+        this.hasConnection = hasConnection;
         this.resend = resend;
         this.context = context;
         this.paths = paths;
@@ -58,20 +61,6 @@ final class Channels {
         return sender != null && !sender.isIdle();
     }
 
-    /**
-     * Holds messages back until the busy channel has delivered what it has, and then sends them anew. A steady
-     * flow would otherwise never return to TCP. Returns false if the backlog is full.
-     */
-    boolean holdUntilIdle(Address peer, Encodable messages) {
-        return Objects.requireNonNull(senders.get(peer)).hold(messages, context.maxQueuedBytes());
-    }
-
-    /** Returns whether later messages must be {@linkplain #holdUntilIdle held} too. */
-    boolean isHolding(Address peer) {
-        ChannelSender sender = senders.get(peer);
-        return sender != null && sender.isHolding();
-    }
-
     /** Returns false if the backlog is full. */
     boolean send(Address peer, Encodable messages) {
         ChannelSender sender = senders.get(peer);
@@ -84,6 +73,7 @@ final class Channels {
             senders.put(peer, sender);
         }
         if (sender.unsentBytes() > context.maxQueuedBytes()) return false;
+        if (!sender.isIdle() && hasConnection.test(peer)) sender.drain();
         sender.add(messages, context.nowNanos);
         schedule(peer, sender);
         return true;
@@ -98,10 +88,11 @@ final class Channels {
     void onAck(Address peer, SegmentAck ack) {
         ChannelSender sender = senders.get(peer);
         if (sender == null) return;
+        if (hasConnection.test(peer)) sender.drain(); // a backlog would otherwise never return to TCP
         sender.onAck(ack, context.nowNanos);
         schedule(peer, sender);
         if (sender.isIdle())
-            for (Encodable held : sender.takeHeld()) if (!resend.test(peer, held)) onFailed.accept(peer);
+            for (Encoded unsent : sender.takeUnsent()) if (!resend.test(peer, unsent)) onFailed.accept(peer);
     }
 
     private long giveUpNanos(ChannelSender sender) {

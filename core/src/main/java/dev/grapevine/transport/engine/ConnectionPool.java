@@ -67,6 +67,11 @@ final class ConnectionPool {
         return null;
     }
 
+    boolean isReady(Address peer) {
+        Connection connection = find(peer);
+        return connection != null && connection.isReady();
+    }
+
     /** Sends messages as one packet. Returns false if there is no room for them. */
     boolean send(Address peer, Encodable messages, boolean isReliable) {
         Connection connection = find(peer);

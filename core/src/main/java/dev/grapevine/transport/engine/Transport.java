@@ -95,7 +95,7 @@ public final class Transport {
         carriers = new Carriers(context, streams, pool, pairwise, config.sessionIdleNanos(), this::directCarrier);
         paths = new Paths(context, carriers, streams, this::resend);
         writer = new PacketWriter(context, paths, carriers, inbox);
-        channels = new Channels(context, paths, writer, inbox, this::sendReliably, failedPeers::add);
+        channels = new Channels(context, paths, writer, inbox, pool::isReady, this::sendReliably, failedPeers::add);
         diagnoses = new Diagnoses(context, carriers, streams);
     }
 
@@ -266,8 +266,7 @@ public final class Transport {
         Connection connection = pool.find(to);
         boolean lacksTcp = paths.hasTcpFailed(to) && (connection == null || !connection.isReady())
                 || connection != null && connection.isBypassed();
-        boolean hasTcpAgain = channels.isBusy(to) && connection != null && connection.isReady();
-        if (hasTcpAgain || channels.isHolding(to)) return channels.holdUntilIdle(to, messages);
+
         if (channels.isBusy(to) || lacksTcp && context.isLiveMember(to)) return channels.send(to, messages);
         return pool.send(to, messages, true);
     }

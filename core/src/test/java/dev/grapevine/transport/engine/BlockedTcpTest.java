@@ -80,4 +80,23 @@ class BlockedTcpTest {
         assertThat(overTcp).containsExactly(false, true);
         assertThat(a.failures).isEmpty();
     }
+
+    @Test
+    void aBacklogReturnsToTcpWithoutAFurtherMessage() {
+        b.refusesTcp = true;
+        a.losesUdpTo = to -> true;
+        for (int i = 0; i < 3; i++) a.send(b, 50_000 + i, RELIABLE);
+        net.run(10 * HOP);
+        b.send(a, 1, RELIABLE);
+        net.run(10 * HOP);
+        List<Boolean> overTcp = new ArrayList<>();
+        b.onMessage = from -> overTcp.add(from.isTcp());
+
+        a.losesUdpTo = to -> false;
+        net.run(SECOND);
+
+        assertThat(b.received).containsExactly(50_000, 50_001, 50_002);
+        assertThat(overTcp).containsExactly(false, true, true);
+        assertThat(a.failures).isEmpty();
+    }
 }

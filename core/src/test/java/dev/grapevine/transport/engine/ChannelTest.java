@@ -10,6 +10,7 @@ import dev.grapevine.wire.Encodable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -71,5 +72,25 @@ class ChannelTest {
             sender.onAck(ack, 1);
         }
         assertThat(received).isEqualTo(sizes);
+    }
+
+    @Test
+    void theWindowOpensOnAPathWhoseRoundTripExceedsTheFirstTimeout() {
+        long rtt = TIMEOUT * 8 / 5;
+        TreeMap<Long, List<SegmentAck>> acks = new TreeMap<>();
+        sender.add(message(10_000 * SEGMENT_BYTES), 0);
+        long delivered = 0;
+        for (long now = 0; now < 40 * rtt; now += rtt / 100) {
+            for (SegmentAck ack : acks.getOrDefault(now, List.of())) {
+                sender.onAck(ack, now);
+                delivered = ack.next();
+            }
+            if (now >= sender.retransmitNanos()) sender.onTimeout(now);
+            acks.put(
+                    now + rtt,
+                    sent.stream().map(segment -> receiver.add(segment, 0)).toList());
+            sent.clear();
+        }
+        assertThat(delivered).as("one more segment in each round trip").isGreaterThan(40 * 39 / 2);
     }
 }
