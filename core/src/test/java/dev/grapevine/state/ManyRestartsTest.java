@@ -14,6 +14,9 @@ import org.junit.jupiter.api.Test;
 class ManyRestartsTest {
     private static final int RESTARTS = TestRuns.size(1_500, 10_000);
     private static final int BASELINE_RESTARTS = 1_000;
+    // Bytes are compared over this many restarts. During the first so many, the history that each process fetches fills
+    // up.
+    private static final int WINDOW = 500;
     private static final long INTERVAL = 200_000_000L;
 
     private final StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL), 1);
@@ -36,6 +39,7 @@ class ManyRestartsTest {
             cluster.runFor(15 * INTERVAL);
             cluster.published.clear();
             cluster.updates.clear();
+            if (restart % WINDOW == 1) bytesSent = 0;
             bytesSent += cluster.bytes - before;
             if (restart == BASELINE_RESTARTS) {
                 baselineBytesSent = bytesSent;
@@ -50,9 +54,7 @@ class ManyRestartsTest {
             assertThat(CounterState.value(cluster.nodes[1].store(), "visits")).isEqualTo(restart);
             assertCheapWrites(restart);
         }
-        assertThat(bytesSent / RESTARTS)
-                .as("bytes sent per process")
-                .isLessThan(baselineBytesSent / BASELINE_RESTARTS * 11 / 10);
+        assertThat(bytesSent / WINDOW).as("bytes sent per process").isLessThan(baselineBytesSent / WINDOW * 11 / 10);
     }
 
     private void write(String kind, String key, int digit) {

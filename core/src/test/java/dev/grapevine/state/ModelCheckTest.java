@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -131,6 +132,23 @@ class ModelCheckTest {
             levelSize = nextLevelSize;
         }
         assertThat(checked).isGreaterThan(DEPTH < 5 ? 10 : 5_000);
+    }
+
+    @Test
+    void anLwwLoserThatWasPrunedBeforeItsWinnerWasRemovedEndsEverywhere() {
+        World world = new World(true);
+        write(world, 0, 0, true);
+        write(world, 1, 0, true);
+        send(world.stores[1], world.stores[2], true);
+        write(world, 1, 0, false);
+        send(world.stores[0], world.stores[2], true);
+        world.stores[2].collector.collect(world.stores[2].collector.requiredVersions(100));
+        send(world.stores[0], world.stores[1], true);
+        send(world.stores[1], world.stores[0], true);
+        send(world.stores[1], world.stores[2], true);
+        assertThat(differsOnlyInValuesAfterCollection(world)).isTrue();
+        runReplicas(world);
+        for (StateStore store : world.stores) assertThat(store.size()).isZero();
     }
 
     private static List<World> successors(World from) {
@@ -280,10 +298,29 @@ class ModelCheckTest {
                     if (mayHaveGap(world.stores[b])) reconcile(world.stores[a], world.stores[b]);
                     world.stores[b].repeatDeletes(origin(b)); // as a replica does after each input
                 }
+        if (world.isLww && differsOnlyInValuesAfterCollection(world)) runReplicas(world);
         assertNoResurrection(world);
         for (StateStore store : world.stores)
             if (store.contentHash() != world.stores[0].contentHash()
                     || store.logs.hash() != world.stores[0].logs.hash())
                 throw new AssertionError("did not converge:" + from.trace + "\n" + world.fingerprint());
+    }
+
+    /**
+     * A store that has pruned an LWW loser from its vector cannot repeat the drop when the winner is removed. Replicas find
+     * that by the hash of the values in their summaries, which the model leaves out so that it hides no other fault.
+     */
+    private static boolean differsOnlyInValuesAfterCollection(World world) {
+        List<StateStore> stores = List.of(world.stores);
+        return stores.stream().anyMatch(store -> store.contentHash() != world.stores[0].contentHash())
+                && stores.stream().allMatch(store -> store.logs.hash() == world.stores[0].logs.hash())
+                && stores.stream()
+                        .anyMatch(
+                                store -> store.logs.vector(log -> log.collected).size() > 0);
+    }
+
+    private static void runReplicas(World world) {
+        new StateCluster(StateCluster.settings(StateCluster.SECOND / 5), 1, List.of(world.stores))
+                .runFor(60 * StateCluster.SECOND);
     }
 }

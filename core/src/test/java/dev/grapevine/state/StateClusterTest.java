@@ -117,9 +117,12 @@ class StateClusterTest {
             cluster.restart(restarted, disk);
         }
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
+        int writers = (int)
+                cluster.updates.stream().map(LocalWrite::origin).distinct().count();
         for (StateReplica node : cluster.nodes) {
             assertThat(CounterState.value(node.store(), "visits")).isEqualTo(sum);
-            assertThat(node.store().size()).isLessThanOrEqualTo(25); // at most one per process
+            // One run per process, and a second for the two that find themselves in the minority.
+            assertThat(node.store().size()).isLessThanOrEqualTo(writers + 2);
         }
     }
 
