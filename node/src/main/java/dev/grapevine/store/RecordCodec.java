@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The log's file format. All numbers are big-endian.
  *
  * <p>A file starts with a 20-byte header: the magic {@code GVSTORE} and a version digit (8), the file id (8), and the
- * CRC-32C of both (4). Records follow:
+ * CRC-32C of both (4). Every version must keep this header, or the others take its files for corrupt. Records follow:
  * <pre>
  * body length (4)
  * mark: a 16-bit hash of the length and the file id (2)
@@ -62,12 +62,10 @@ final class RecordCodec {
         return bytes.getLong(at) == MAGIC && bytes.getInt(at + 16) == checksum(bytes, at, 16);
     }
 
-    /** Returns whether the header has another format version. A single flipped bit counts as corruption instead. */
+    /** Returns whether the header has another format version. With a wrong checksum it is corrupt instead. */
     static boolean isOtherVersion(ByteBuffer bytes, int at) {
         long differs = bytes.getLong(at) ^ MAGIC;
-        return differs != 0
-                && differs >>> 8 == 0
-                && (Long.bitCount(differs) > 1 || bytes.getInt(at + 16) == checksum(bytes, at, 16));
+        return differs != 0 && differs >>> 8 == 0 && bytes.getInt(at + 16) == checksum(bytes, at, 16);
     }
 
     private static int checksum(ByteBuffer bytes, int from, int length) {

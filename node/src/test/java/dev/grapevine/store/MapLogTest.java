@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -242,6 +244,23 @@ public class MapLogTest {
     }
 
     @Test
+    void aCorruptVersionByteIsNotTakenForAnotherFormat() throws IOException {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(5));
+        MapLog log = new MapLog(disk, 1 << 20);
+        log.open(new LinkedHashMap<>());
+        compact(log, Map.of(key(1), new byte[10]));
+        byte[] intact = disk.bytes(MapLog.LOG).clone();
+        for (int bits = 1; bits < 256; bits++) {
+            byte[] corrupt = intact.clone();
+            corrupt[7] ^= (byte) bits;
+            disk.put(MapLog.LOG, corrupt);
+            Map<Key, byte[]> found = new LinkedHashMap<>();
+            assertThat(new MapLog(disk, 1 << 20).open(found).isIntact()).isFalse();
+            assertThat(found).containsOnlyKeys(key(1));
+        }
+    }
+
+    @Test
     void aNewerFormatIsRejectedAndLeftUnchanged() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(5));
         MapLog log = new MapLog(disk, 1 << 20);
@@ -249,6 +268,9 @@ public class MapLogTest {
         compact(log, Map.of(key(1), new byte[10]));
         byte[] newer = disk.bytes(MapLog.LOG).clone();
         newer[7] = '4';
+        CRC32C checksum = new CRC32C();
+        checksum.update(newer, 0, 16);
+        ByteBuffer.wrap(newer).putInt(16, (int) checksum.getValue());
         disk.put(MapLog.LOG, newer.clone());
         assertThatThrownBy(() -> new MapLog(disk, 1 << 20).open(new LinkedHashMap<>()))
                 .hasMessageContaining("another version");
