@@ -211,7 +211,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         limit.announce();
         sets.compact();
         if (store.repeatDeletes(context.sharedOrigin)) context.onLocalWrite(context.sharedOrigin);
-        if (!context.written.isEmpty()) spreadWrites();
+        if (!context.written.isEmpty()) spreadWrites(node);
         if (!(input instanceof Input.CommandReceived(long id, StateCommand.Restore restore)))
             history.update(input instanceof Input.Tick);
         pulls.serve();
@@ -231,7 +231,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         counterWriter.onResume(pauseNanos);
     }
 
-    private void spreadWrites() {
+    private void spreadWrites(ProtocolContext node) {
+        // The replica also writes without a command, and a stale list may lack the members that must hear of it.
+        MemberSnapshot snapshot = node.freshSnapshot();
+        if (!context.members.isCurrent(snapshot)) updateMembers(snapshot, node.self());
         for (Origin origin : context.written) {
             OriginLog log = store.logs.get(origin);
             if (log == null) continue;
@@ -367,7 +370,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         Address peer = rounds.randomPeer();
         if (peer == null) return;
         scuttlebutt.begin(peer);
-        if (limit.hasOverflowed()) reconciliation.start(peer);
+        if (!limit.hasOverflowed()) return;
+        reconciliation.start(peer);
+        rounds.extend(false); // only a reconciliation ends an overflow, so the rounds must outlast its backoff
     }
 
     // Starts a full reconciliation if the rest of a truncated delta does not arrive, for example because its sender

@@ -154,7 +154,8 @@ class StateLimitsTest {
         map(cluster.node(0), "m").put("k", new byte[LARGE]).join();
     }
 
-    @GrapevineTest(nodes = 3, seeds = 1)
+    // With this seed, the small member's cached member list is still empty when it announces its limit.
+    @GrapevineTest(nodes = 3, seeds = 2, firstSeed = 8227767771479103983L)
     void writersKeepToTheSmallestHeapWhileItsMemberIsThere(SimulatedCluster cluster) {
         start(cluster, i -> i == 2);
         LwwMap<byte[]> map = map(cluster.node(0), "m");
@@ -167,7 +168,8 @@ class StateLimitsTest {
         assertThat(cluster.node(0).state().status().limitBytes()).isEqualTo(256 << 20);
     }
 
-    @GrapevineTest(nodes = 1, seeds = 1)
+    // With this seed, deltas bring all that is missing while full reconciliation backs off.
+    @GrapevineTest(nodes = 1, seeds = 2, firstSeed = 3224136483381115989L)
     void aMemberThatIsTooSmallSaysSoAndCatchesUpAfterDeletes(SimulatedCluster cluster) {
         start(cluster, i -> i == 1);
         LwwMap<byte[]> map = map(cluster.node(0), "m");
