@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,8 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     private final ReadBarrier barrier;
     private long confirmedNanos;
     private @Nullable Target target;
+    private @Nullable DigestCompared unexplained; // the latest mismatch with another peer than the one asked last
+    private @Nullable Address lastAsked;
     private long lastAskedNanos = Long.MIN_VALUE / 2;
     private long nextDeadlineNanos;
     private long peersSinceNanos = Long.MAX_VALUE; // since when there are live peers
@@ -118,14 +121,7 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
             return;
         }
         if (nowNanos >= nextRequestNanos())
-            ask(
-                    target == null
-                            ? context.samplePeers(1).stream()
-                                    .map(context::preferOwnZone)
-                                    .toList()
-                            : List.of(target.peer),
-                    context,
-                    effects);
+            ask(target == null ? nextPeer(context) : List.of(target.peer), context, effects);
         publishChange(nowNanos, effects);
         nextDeadlineNanos = target == null ? nextRequestNanos() : nowNanos + periodNanos / CHECKS_PER_PERIOD;
     }
@@ -140,9 +136,28 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     private void onCompared(DigestCompared compared, ProtocolContext context, List<Effect<StalenessMessage>> effects) {
 
-        if (compared.isEqual) confirm(compared.peer, compared.sentNanos);
-        else if (hasState && target == null && context.nowNanos() - lastAskedNanos >= ASK_AFTER_PERIODS * periodNanos)
-            ask(List.of(compared.peer), context, effects);
+        if (compared.isEqual) {
+            confirm(compared.peer, compared.sentNanos);
+            return;
+        }
+        if (!compared.peer.equals(lastAsked)) unexplained = compared;
+        if (hasState && target == null && context.nowNanos() - lastAskedNanos >= ASK_AFTER_PERIODS * periodNanos)
+            ask(List.of(differingPeer(context).orElse(compared.peer)), context, effects);
+    }
+
+    private List<Address> nextPeer(ProtocolContext context) {
+        return differingPeer(context)
+                .or(() -> context.samplePeers(1).stream().findFirst())
+                .map(context::preferOwnZone)
+                .stream()
+                .toList();
+    }
+
+    /** Returns a peer whose digest has differed lately. It is asked first, since a random one may lack the same updates. */
+    private Optional<Address> differingPeer(ProtocolContext context) {
+        return Optional.ofNullable(unexplained)
+                .filter(compared -> context.nowNanos() - compared.sentNanos <= TARGET_TIMEOUT_PERIODS * periodNanos)
+                .map(DigestCompared::peer);
     }
 
     private void confirm(Address peer, long asOfNanos) {
@@ -160,8 +175,9 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     private void ask(List<Address> peers, ProtocolContext context, List<Effect<StalenessMessage>> effects) {
         lastAskedNanos = context.nowNanos();
-
+        unexplained = null;
         for (Address peer : peers) {
+            lastAsked = peer;
             if (outstanding.size() == MAX_OUTSTANDING) outstanding.removeFirst();
             outstanding.add(new Asked(peer, lastAskedNanos));
             effects.add(new Effect.Send<>(peer, request(lastAskedNanos)));

@@ -109,7 +109,8 @@ class NodeHealthTest {
         assertThat(cluster.node(2).health().staleness()).isGreaterThan(ofSeconds(10));
     }
 
-    @GrapevineTest(nodes = 3, seeds = 3)
+    // With this seed, a random choice would ask the other lagging node six times in a row.
+    @GrapevineTest(nodes = 3, seeds = 3, firstSeed = 6611964273078618950L)
     void nodesThatAgreeWithEachOtherLagBehindAThird(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("n" + i).stateBytesPerSecond(i == 0 ? 1_024 : 1 << 20));
         cluster.awaitJoined();
