@@ -56,6 +56,7 @@ class ManagementReadsTest {
                 ? Grapevine.builder("node-" + i)
                 : Grapevine.builder("secret").disableInspection());
         cluster.add();
+        cluster.awaitJoined();
         openJobs(cluster.node(1));
         cluster.crash(2);
         cluster.runFor(ofSeconds(40));
