@@ -156,6 +156,18 @@ class CounterAndSetLifeTest {
 
     @GrapevineTest(nodes = 3, seeds = 1)
     void aCounterCountsInFixedWindows(SimulatedCluster cluster) {
+        assertThat(countInTwoWindows(cluster, 10)).containsExactly(1L, 2L, 3L, 0L, 1L, 2L, 0L);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aReaderWhoseClockIsBehindSeesAWindowEndWriterByWriter(SimulatedCluster cluster) {
+        assertThat(countInTwoWindows(cluster, -500))
+                .isIn(List.of(1L, 2L, 3L, 1L, 0L, 1L, 2L, 1L, 0L), List.of(1L, 2L, 3L, 2L, 0L, 1L, 2L, 1L, 0L));
+    }
+
+    /** Returns what a listener is told. Without an offset, the rounding of clocks to milliseconds would decide who is ahead. */
+    private static List<Long> countInTwoWindows(SimulatedCluster cluster, long readerOffsetMillis) {
+        cluster.simulation().setWallOffset(cluster.host(2), readerOffsetMillis);
         start(cluster);
         List<Long> told = new ArrayList<>();
         counter(cluster.node(2)).onChange(told::add);
@@ -165,7 +177,7 @@ class CounterAndSetLifeTest {
         }
         cluster.crash(1);
         assertNothingIsLeft(cluster);
-        assertThat(told).containsExactly(1L, 2L, 3L, 0L, 1L, 2L, 0L);
+        return told;
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
