@@ -89,7 +89,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         MESSAGES_LOST(Feature.TOPICS, "grapevine topics --addr ADDRESS"),
         /** For 20 s most of this node's requests to some handler were shed, timed out, or found no handler. */
         RPC_FAILING(Feature.RPC, "jcmd PID Thread.print"),
-        /** The last registration of a service was rejected, so clients see an earlier one or none. */
+        /** The last registration of a service was rejected or lost, so clients see an earlier one or none. */
         SERVICE_NOT_REGISTERED(Feature.SERVICES, "grapevine services --addr ADDRESS"),
         /** A cluster cache cannot exchange its evictions, so it may serve stale values. */
         CACHE_UNRELIABLE(Feature.CACHES, "grapevine members --addr ADDRESS"),

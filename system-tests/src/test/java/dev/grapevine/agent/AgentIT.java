@@ -247,7 +247,7 @@ class AgentIT {
         Files.writeString(directory.resolve("services.jsonl"), "[{\"ke\n");
         Agent damaged = start("a", Map.of("data-directory", directory.toString()));
         assertThat(get(damaged, "/v1/agent/services").body()).isEqualTo("{}");
-        assertThat(directory.resolve("services.damaged")).exists();
+        assertThat(damaged.node().health().reasons().toString()).contains("SERVICE_NOT_REGISTERED", "services.damaged");
         awaitWithout(b, "/v1/catalog/services", "db");
     }
 

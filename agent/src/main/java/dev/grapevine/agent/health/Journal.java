@@ -29,6 +29,9 @@ import org.slf4j.LoggerFactory;
  * or not at all. The file is rewritten once most of it is obsolete. Thread-safe.
  */
 final class Journal {
+    /** The copy of a file that had corrupt lines. */
+    static final String DAMAGED = "services.damaged";
+
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
     private static final long MIN_REWRITE_BYTES = 1 << 20;
 
@@ -72,14 +75,15 @@ final class Journal {
     /** Loads what it can: a corrupt file must not prevent the agent from starting. */
     private void load(Path source) throws IOException {
         String[] lines = new String(Files.readAllBytes(source), StandardCharsets.UTF_8).split("\n", -1);
+        Path backup = source.resolveSibling(DAMAGED);
+        boolean isCorrupt = false;
         // What follows the last line break was cut off by a crash, and never acknowledged.
         for (int i = 0; i < lines.length - 1; i++)
             try {
                 Json.orEmpty(Arrays.asList(Json.read(lines[i].getBytes(StandardCharsets.UTF_8), Entry[].class)))
                         .forEach(this::apply);
             } catch (IllegalArgumentException e) {
-                Path backup = source.resolveSibling("services.damaged");
-                Files.copy(source, backup, StandardCopyOption.REPLACE_EXISTING);
+                isCorrupt = true;
                 LOG.warn(
                         "line {} of {} is corrupt and its changes are lost; {} is a copy: {}",
                         i + 1,
@@ -87,6 +91,9 @@ final class Journal {
                         backup,
                         e.getMessage());
             }
+        if (!isCorrupt) return;
+        Files.copy(source, backup, StandardCopyOption.REPLACE_EXISTING);
+        rewrite(source, entries.values()); // or the next start would report the same loss again
     }
 
     /** Returns whether the entry changed anything. */

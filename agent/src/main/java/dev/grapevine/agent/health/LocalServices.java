@@ -51,6 +51,7 @@ public final class LocalServices implements AutoCloseable {
         this.catalog = catalog;
         this.allowScripts = allowScripts;
         journal = new Journal(directory);
+        if (directory != null) catalog.node().onHealthCheck(new DamagedJournalCheck(directory));
         publisher = new ServicePublisher(catalog.node());
         runner = new CheckRunner();
         inventory = new Inventory(journal, publisher, minDeregisterAfter, runner::nowNanos);

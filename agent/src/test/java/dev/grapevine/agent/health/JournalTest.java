@@ -95,4 +95,20 @@ class JournalTest {
         write(new Journal(directory), service("db", 1));
         assertThat(Files.readString(file())).startsWith(text);
     }
+
+    @Test
+    void aCorruptLineIsReportedAcrossRestartsUntilItsCopyIsDeleted() throws IOException {
+        write(new Journal(directory), service("kept", 1));
+        Files.writeString(file(), "garbage\n" + Files.readString(file()));
+        for (int start = 0; start < 2; start++)
+            assertThat(new Journal(directory).entries()).containsOnlyKeys("service/kept");
+        DamagedJournalCheck check = new DamagedJournalCheck(directory);
+        check.onSecond();
+        assertThat(check.reasons()).hasSize(1);
+
+        Files.delete(directory.resolve(Journal.DAMAGED));
+        assertThat(new Journal(directory).entries()).containsOnlyKeys("service/kept");
+        check.onSecond();
+        assertThat(check.reasons()).isEmpty();
+    }
 }
