@@ -110,7 +110,7 @@ final class EventRouter implements MachineObserver {
         if (current != generation) generation = current;
         health.afterInput();
         if (logger != null) {
-            logger.onPaths(health.degradedPaths());
+            logger.onPaths(health.blockedPaths());
             logger.logIfAlone(machine.membership());
             logger.afterInput();
         }

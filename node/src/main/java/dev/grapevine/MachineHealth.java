@@ -17,11 +17,11 @@ import dev.grapevine.transport.PathChanged;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.engine.PeerRefused;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +67,7 @@ final class MachineHealth {
 
     final RecentFaults losses = new RecentFaults();
 
-    private final Map<Address, Refused> refusals = new ConcurrentHashMap<>();
+    private final SequencedMap<Address, Refused> refusals = new LinkedHashMap<>(); // oldest first; event loop only
     private final NodeMachine machine;
     private final StalenessTracker staleness;
     private final long laggingAfterNanos;
@@ -84,7 +84,8 @@ final class MachineHealth {
     private volatile @Nullable Minority minority;
     private volatile @Nullable Member conflicting;
     private volatile @Nullable Reason disconnected;
-    private volatile List<PathStatus> degradedPaths = List.of();
+    private volatile List<PathStatus> blockedPaths = List.of();
+    private volatile @Nullable Reason refusedPaths;
 
     /** @param unresolvedName supplies the advertised name while it has no address; thread-safe */
     MachineHealth(NodeMachine machine, Supplier<@Nullable String> unresolvedName, @Nullable TlsWatcher tls) {
@@ -106,7 +107,7 @@ final class MachineHealth {
             case MembershipEvent.Isolated isolated -> isSilent = true;
             case MembershipEvent.Rejoined rejoined -> isSilent = false;
             case MembershipEvent.MemberChanged change -> {
-                havePathsChanged |= !degradedPaths.isEmpty();
+                havePathsChanged |= !blockedPaths.isEmpty() || refusedPaths != null;
                 if (change.member().status() == Status.ALIVE) refusal = "";
             }
             case PeerRefused refused when refused.isDialed() -> onRefused(refused.address(), refused.message());
@@ -131,26 +132,32 @@ final class MachineHealth {
 
     private void onRefused(Address peer, String message) {
         refusal = message;
-        refusals.values().removeIf(earlier -> earlier.untilNanos < machine.nowNanos());
-        refusals.put(peer, new Refused(message, machine.nowNanos() + REFUSAL_NANOS));
+        havePathsChanged = true;
+        refusals.putLast(peer, new Refused(message, machine.nowNanos() + REFUSAL_NANOS));
     }
 
     /** A path on which the handshake is refused looks blocked, but opening a port would not help. */
-    private List<Reason> pathReasons(List<PathStatus> paths, long nowNanos) {
+    private void updatePaths() {
+        while (!refusals.isEmpty() && refusals.firstEntry().getValue().untilNanos < machine.nowNanos()) {
+            refusals.pollFirstEntry();
+            havePathsChanged = true;
+        }
+        if (!havePathsChanged) return;
+        havePathsChanged = false;
         List<PathStatus> blocked = new ArrayList<>();
         SortedMap<String, String> refusedByMember = new TreeMap<>();
-        for (PathStatus path : paths) {
+        for (PathStatus path : machine.degradedPaths()) {
             Refused last = refusals.get(path.address());
-            if (last == null || last.untilNanos < nowNanos) blocked.add(path);
+            if (last == null) blocked.add(path);
             else refusedByMember.put(path.member(), last.message);
         }
-        List<Reason> reasons = new ArrayList<>(HealthReasons.of(blocked));
-        if (!refusedByMember.isEmpty())
-            reasons.add(new Reason(
-                    NodeHealth.Kind.CERTIFICATE_INVALID,
-                    List.copyOf(refusedByMember.keySet()),
-                    refusedByMember.firstEntry().getValue()));
-        return reasons;
+        blockedPaths = List.copyOf(blocked);
+        refusedPaths = refusedByMember.isEmpty()
+                ? null
+                : new Reason(
+                        NodeHealth.Kind.CERTIFICATE_INVALID,
+                        List.copyOf(refusedByMember.keySet()),
+                        refusedByMember.firstEntry().getValue());
     }
 
     /** Called on the event loop after every input. */
@@ -166,8 +173,7 @@ final class MachineHealth {
         if (holder != conflicting) conflicting = holder;
         if (reason != disconnected) disconnected = reason;
         if (asOfNanos != currentAsOfNanos) currentAsOfNanos = asOfNanos;
-        if (havePathsChanged) degradedPaths = List.copyOf(machine.degradedPaths());
-        havePathsChanged = false;
+        updatePaths();
     }
 
     private void updateQuorum(Membership membership) {
@@ -200,9 +206,9 @@ final class MachineHealth {
         return tls == null ? null : tls.identity();
     }
 
-    /** Returns the same list until a path changes. */
-    List<PathStatus> degradedPaths() {
-        return degradedPaths;
+    /** Returns the degraded paths that no refusal explains; the same list until something changes. */
+    List<PathStatus> blockedPaths() {
+        return blockedPaths;
     }
 
     /** Called on the event loop when the node was told to join, which may begin another initial sync. */
@@ -241,8 +247,9 @@ final class MachineHealth {
         reasons.addAll(HealthReasons.of(machine.state().quotas()));
         String name = unresolvedName.get();
         if (name != null) reasons.add(HealthReasons.unresolved(name));
-        List<PathStatus> paths = degradedPaths;
-        if (!paths.isEmpty()) reasons.addAll(pathReasons(paths, nowNanos));
+        List<PathStatus> paths = blockedPaths;
+        if (!paths.isEmpty()) reasons.addAll(HealthReasons.of(paths));
+        if (refusedPaths instanceof Reason certificate) reasons.add(certificate);
         return reasons;
     }
 }

@@ -348,14 +348,20 @@ class MutualTlsIT {
         other.issue("c");
         Path both = Files.writeString(
                 directory.resolve("both"), Files.readString(ca.certificate()) + Files.readString(other.certificate()));
-        start(Grapevine.builder("a").tls(tls("a", both)));
-        Grapevine b = start(Grapevine.builder("b").tls(tls("b")));
-        start(Grapevine.builder("c").tls(tls("c", both)));
+        try (NodeLog log = new NodeLog(Level.INFO)) {
+            Grapevine a = start(Grapevine.builder("a").tls(tls("a", both)));
+            Grapevine b = start(Grapevine.builder("b").tls(tls("b")));
+            start(Grapevine.builder("c").tls(tls("c", both)));
 
-        Conditions.within(TIMEOUT)
-                .untilAsserted(() -> assertThat(b.health().reasons().toString())
-                        .contains("CERTIFICATE_INVALID", "no certificate from a trusted CA")
-                        .doesNotContain("open the port"));
+            Conditions.within(TIMEOUT)
+                    .untilAsserted(() -> assertThat(b.health().reasons().toString())
+                            .contains("CERTIFICATE_INVALID", "no certificate from a trusted CA")
+                            .doesNotContain("open the port"));
+            a.close(); // b logs that after all that it has to say about the path
+            Conditions.within(TIMEOUT)
+                    .untilAsserted(() -> assertThat(log.text()).contains("b: a left"));
+            assertThat(log.text()).doesNotContain("open the port", "firewalls");
+        }
     }
 
     @Test
