@@ -39,6 +39,8 @@ final class FullReconciliation {
     private static final int MAX_CHANGED_KEYS = 4096; // keys that may change on either side during a session
     private static final int MAX_RESPONDER_SESSIONS = 64;
     private static final int MAX_MESSAGES_PER_INPUT = 8;
+    private static final int KEEPALIVE_INTERVALS = 4; // under half the timeout of a peer, whatever its bandwidth limit
+    private static final int BYTES_PER_KEEPALIVE = 64; // of the bandwidth limit, so that they take a fraction of it
     // A choice between the cost of futile sessions and the delay of one that would succeed.
     private static final int MAX_BACKOFF_INTERVALS = 64;
     // A choice: more suits lossier links, and leaves a dead peer later.
@@ -64,7 +66,7 @@ final class FullReconciliation {
     }
 
     private static final class ResponderSession {
-        long heardNanos;
+        long activeNanos;
 
         @Nullable
         UnsentEntries unsent; // until the request is answered
@@ -80,7 +82,12 @@ final class FullReconciliation {
         VersionVector completed; // completed versions at the first request
 
         ResponderSession(long nowNanos) {
-            heardNanos = nowNanos;
+            activeNanos = nowNanos;
+        }
+
+        /** Returns whether the peer waits for this node's next message. */
+        boolean isAwaited() {
+            return unsent != null && (unsent.isEmpty() || creditBytes > 0);
         }
     }
 
@@ -99,6 +106,8 @@ final class FullReconciliation {
     private boolean isMerging; // true while merging the peer's entries
     private long notBeforeNanos = Long.MIN_VALUE;
     private int failures; // of consecutive sessions
+    private long repaidNanos; // when the bandwidth limit will have made up for the last entries
+    private long nextKeepaliveNanos;
 
     FullReconciliation(ReplicaContext context, Outbox outbox, GossipRounds rounds, SizeLimit limit) {
         this.limit = limit;
@@ -316,21 +325,19 @@ final class FullReconciliation {
         session.unsent = new UnsentEntries(store, session.completed, requestedIds, keys);
         if (fetch.allOthers()) session.missingIds = ids.remoteOnly(fetch.ids());
         session.creditBytes = PullWindow.MIN_BYTES;
-        session.heardNanos = context.nowNanos;
+        session.activeNanos = context.nowNanos;
     }
 
     void onMessage(Address from, PullEntries pull) {
         ResponderSession session = responderSessions.get(new SessionKey(from, pull.exchange()));
         if (session == null) return;
         if (pull.maxBytes() > 0) session.creditBytes = Math.min(pull.maxBytes(), PullWindow.MAX_BYTES);
-        session.heardNanos = context.nowNanos;
+        session.activeNanos = context.nowNanos;
     }
 
-    /** Sends what the peers and the budget allow, in steps. Sessions take turns, so that none times out behind another. */
+    /** Sends what the peers and the budget allow, in steps. Sessions take turns. */
     void respond() {
-        responderSessions
-                .values()
-                .removeIf(session -> context.nowNanos - session.heardNanos > 2 * MAX_TIMEOUT_FACTOR * timeoutNanos);
+        responderSessions.values().removeIf(this::hasExpired);
         if (responderSessions.isEmpty()) return;
         int messages = 0;
         for (SessionKey key : List.copyOf(responderSessions.keySet())) {
@@ -340,18 +347,41 @@ final class FullReconciliation {
             outbox.scheduleServe(context.nowNanos); // the peer applies this message while the next one is built
             if (++messages == MAX_MESSAGES_PER_INPUT) return;
         }
+        if (messages == 0) keepAlive();
+    }
+
+    private boolean hasExpired(ResponderSession session) {
+        long sinceNanos = session.isAwaited() ? Math.max(session.activeNanos, repaidNanos) : session.activeNanos;
+        return context.nowNanos - sinceNanos > 2 * MAX_TIMEOUT_FACTOR * timeoutNanos;
+    }
+
+    /** One large entry may use up the budget for long. A peer that timed out meanwhile would fetch it again, for ever. */
+    private void keepAlive() {
+        if (responderSessions.values().stream().noneMatch(ResponderSession::isAwaited)) return;
+        if (context.nowNanos >= nextKeepaliveNanos) {
+            nextKeepaliveNanos = context.nowNanos + KEEPALIVE_INTERVALS * context.settings.intervalNanos();
+            responderSessions.forEach((key, session) -> {
+                if (!session.isAwaited()) return;
+                outbox.sendBulk(key.peer(), new Entries(key.exchange(), List.of(), false), true);
+                nextKeepaliveNanos += context.settings.transferNanos(BYTES_PER_KEEPALIVE);
+            });
+        }
+        outbox.scheduleServe(nextKeepaliveNanos);
     }
 
     /** Sends a session's next message. Returns false if there is none, or no budget for it. */
     private boolean respondOnce(SessionKey key, ResponderSession session) {
         VersionVector completed = session.completed;
         UnsentEntries unsent = session.unsent;
-        if (completed == null || unsent == null || !unsent.isEmpty() && session.creditBytes <= 0) return false;
+        if (completed == null || unsent == null || !session.isAwaited()) return false;
         if (!outbox.takeBulkTurn()) return false;
+        session.activeNanos = context.nowNanos;
         if (!unsent.isEmpty()) {
             List<KeyedEntry> items = nextBatch(session, unsent);
             boolean awaitsPull = !unsent.isEmpty() && session.creditBytes <= 0;
             outbox.sendBulk(key.peer(), new Entries(key.exchange(), items, awaitsPull), true);
+            // Gossip may take half of the limit.
+            repaidNanos = context.nowNanos + 2 * (outbox.budget.availableAtNanos(1) - context.nowNanos);
             return true;
         }
         session.unsent = null;

@@ -172,7 +172,7 @@ public sealed interface StateMessage extends Encodable {
     record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys) implements StateMessage {}
 
     /**
-     * The current state of the requested keys; {@link Entry#ABSENT} if the sender has nothing.
+     * The current state of the requested keys; {@link Entry#ABSENT} if the sender has nothing. Without items, a keepalive.
      *
      * @param awaitsPull whether the sender has more, and waits for {@link PullEntries}
      */

@@ -16,6 +16,7 @@ import dev.grapevine.state.StateMessage.Summary;
 import dev.grapevine.state.reconcile.ReconcileMessage;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -78,6 +79,25 @@ class BandwidthLimitTest {
         node.receive(2, new Pull(1, PullWindow.MAX_BYTES, 0, node.own(0)));
         node.runFor(25 * INTERVAL);
         assertThat(node.sent(Delta.class)).anyMatch(delta -> !delta.segments().isEmpty());
-        assertThat(node.sent(StateMessage.Entries.class)).isNotEmpty();
+        assertThat(node.sent(StateMessage.Entries.class))
+                .anyMatch(entries -> !entries.items().isEmpty());
+    }
+
+    /** The entries differ until a session finishes, because only then can the peer prune its vectors too. */
+    @Test
+    void aReconciliationThatWaitsForTheLimitDoesNotTimeOut() {
+        List<StateStore> stores =
+                Stream.generate(() -> new StateStore(0)).limit(2).toList();
+        StateStore source = stores.getFirst();
+        for (int i = 0; i < 2; i++) {
+            StateKey key = StateKey.shared("m", "k" + i);
+            source.put(Origin.writer(1), key, null, Value.of(new byte[1]), 0);
+            for (StateStore store : stores) store.merge(key, source.entryOf(key));
+            source.put(Origin.writer(2), key, null, Value.of(new byte[3_000_000]), 0);
+        }
+        source.collector.collect(source.collector.requiredVersions(2));
+        StateCluster cluster = new StateCluster(StateCluster.settings(StateCluster.SECOND / 5, 20_000), 1, stores);
+
+        assertThat(cluster.runUntilConverged(400 * StateCluster.SECOND)).isPositive();
     }
 }
