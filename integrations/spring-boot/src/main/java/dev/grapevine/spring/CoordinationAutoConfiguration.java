@@ -5,7 +5,6 @@ import dev.grapevine.coordination.Coordination;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
@@ -39,11 +38,5 @@ class CoordinationAutoConfiguration {
     JobScheduler grapevineJobs(
             CoordinationProperties properties, ConfigurableListableBeanFactory beans, Environment environment) {
         return new JobScheduler(beans, environment, properties.shutdownTimeout());
-    }
-
-    @Bean
-    @ConditionalOnClass(name = "net.javacrumbs.shedlock.core.LockProvider")
-    SchedulerPoolSizer grapevineSchedulerPoolSizer(ConfigurableListableBeanFactory beans, Environment environment) {
-        return new SchedulerPoolSizer(beans, environment);
     }
 }

@@ -17,24 +17,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.DefaultApplicationArguments;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.context.annotation.Bean;
 import org.springframework.scheduling.annotation.Async;
-import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /** Real application contexts around a simulated node. */
 class CoordinationAutoConfigurationTest {
@@ -258,41 +252,5 @@ class CoordinationAutoConfigurationTest {
             becomeReady(context);
             assertThat(logins.tryAcquire("ann").join().isFallback()).isFalse();
         });
-    }
-
-    @EnableScheduling
-    static class WithShedLock {
-        @Bean
-        LockProvider lockProvider(Coordination group) {
-            return new GrapevineLockProvider(group)::lock;
-        }
-    }
-
-    static class TwoTasks {
-        @Scheduled(cron = "@yearly")
-        void one() {}
-
-        @Scheduled(cron = "@yearly")
-        void other() {}
-    }
-
-    @EnableScheduling
-    static class WithAnotherProvider {
-        @Bean
-        LockProvider lockProvider() {
-            return configuration -> Optional.empty();
-        }
-    }
-
-    @ParameterizedTest
-    @CsvSource({"true, unrelated=1, 2", "true, spring.task.scheduling.pool.size=1, 1", "false, unrelated=1, 1"})
-    void withTheShedLockProviderEachScheduledTaskHasAThreadByDefault(boolean isOurs, String property, int threads) {
-        application
-                .withConfiguration(AutoConfigurations.of(TaskSchedulingAutoConfiguration.class))
-                .withUserConfiguration(isOurs ? WithShedLock.class : WithAnotherProvider.class, TwoTasks.class)
-                .withPropertyValues(property)
-                .run(context -> assertThat(
-                                context.getBean(ThreadPoolTaskScheduler.class).getPoolSize())
-                        .isEqualTo(threads));
     }
 }
