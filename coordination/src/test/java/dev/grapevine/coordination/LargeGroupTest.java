@@ -147,7 +147,8 @@ class LargeGroupTest {
         group(cluster, 7).lock("held").acquire(ofSeconds(1)).join();
         cluster.pause(7);
         cluster.node(8).setTags(Map.of("weight", "0", "zone", "other")); // begins an epoch
-        cluster.runFor(ofSeconds(1));
+        // If the slow member relays the commit, the others learn of it only from their next renewal, a second later.
+        cluster.runFor(ofSeconds(2));
 
         own.close();
         assertThat(asker.lock("own").acquire(ofMillis(100)).join().fencingToken())
