@@ -137,7 +137,7 @@ final class PullResponder {
         for (Map.Entry<Long, Long> version : versions.entrySet()) {
             OriginLog log = context.store.logs.get(version.getKey());
             long peerVersion = version.getValue();
-            if (log == null || log.maxVersion <= peerVersion && !log.hasOutOfOrderUpdates()) continue;
+            if (log == null || Math.max(log.maxVersion, log.lastVersion()) <= peerVersion) continue;
             if (peerVersion < log.collected) {
                 Segment notice = Segment.collectedNotice(log.origin, peerVersion, log.collected);
                 outbox.send(peer, new Delta(List.of(notice), false));

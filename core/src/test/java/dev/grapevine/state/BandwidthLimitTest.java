@@ -100,4 +100,24 @@ class BandwidthLimitTest {
 
         assertThat(cluster.runUntilConverged(400 * StateCluster.SECOND)).isPositive();
     }
+
+    /** During a reconciliation a newcomer has all its entries out of order, and every peer asks what those are. */
+    @Test
+    void updatesThatArrivedOutOfOrderGoOnlyToPeersThatLackThem() {
+        Origin writer = Origin.writer(77);
+        StateKey key = StateKey.shared("m", "k");
+        StateStore source = new StateStore(0);
+        for (int i = 0; i < 2; i++) source.put(writer, key, null, Value.of(new byte[1]), 0);
+        node.receive(
+                1,
+                new Delta(
+                        List.of(new Segment(
+                                writer, 1, 2, 0, 0, List.of(new Segment.Item(2, key, source.entryOf(key))))),
+                        false));
+
+        node.receive(2, new Request(List.of(new StateMessage.OriginVersion(writer.hash(), 2, 0))));
+        assertThat(node.sent(Delta.class)).flatMap(Delta::segments).isEmpty();
+        node.receive(3, new Request(List.of(new StateMessage.OriginVersion(writer.hash(), 1, 0))));
+        assertThat(node.sent(Delta.class)).flatMap(Delta::segments).hasSize(1);
+    }
 }
