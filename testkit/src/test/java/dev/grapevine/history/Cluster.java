@@ -56,7 +56,8 @@ final class Cluster implements AutoCloseable {
 
     record Killed() {}
 
-    record InitialSync(double timeout) implements History.Timed {}
+    /** @param transfer the seconds that the state needs at the bandwidth limit */
+    record InitialSync(double timeout, double transfer) implements History.Timed {}
 
     record Leave(double timeout) implements History.Timed {}
 
@@ -277,7 +278,12 @@ final class Cluster implements AutoCloseable {
 
     private void synchronize(Instance instance) {
         if (!instance.isRunning() || instance.closingAt != Instance.NEVER) return;
-        history.call(instance, new InitialSync(SYNC_TIMEOUT), () -> instance.node.initialSync(duration(SYNC_TIMEOUT)))
+        double bytes = history.running().stream()
+                .mapToLong(other -> other.node.state().status().usedBytes())
+                .max()
+                .orElse(0);
+        var sync = new InitialSync(SYNC_TIMEOUT, bytes / plan.stateBytesPerSecond());
+        history.call(instance, sync, () -> instance.node.initialSync(duration(SYNC_TIMEOUT)))
                 .whenComplete((done, error) -> {
                     if (error != null) {
                         after(0.1, () -> synchronize(instance));

@@ -79,6 +79,8 @@ final class LifecycleInvariants {
 
     private static void newcomersBecomeReady(History history, Checks checks) {
         for (Call<InitialSync> sync : history.calls(InitialSync.class)) {
+            // Under the limit, the transfer takes turns with the source's other replication.
+            if (2 * sync.operation.transfer() > sync.operation.timeout()) continue;
             double end = Math.min(sync.endedAt, sync.invokedAt + sync.operation.timeout());
             if (history.isOnlyDisturbance(sync.invokedAt, end - sync.invokedAt))
                 checks.require(sync.succeeded(), sync.invocation, sync.caller.name, sync::outcome);
