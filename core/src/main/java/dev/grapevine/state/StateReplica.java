@@ -568,7 +568,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         return store.logs.activeCount();
     }
 
-    /** Returns the {@link #syncRanges} in the buckets whose {@link #bucketHashes} differ from these. */
+    /** Returns the complete versions in the buckets whose {@link #bucketHashes} differ from these. */
     public List<SequenceRange> rangesThatDiffer(int[] remote) {
         int[] local = bucketHashes(remote.length);
         if (Arrays.equals(local, remote)) return List.of();
@@ -578,10 +578,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         });
     }
 
-    /** Each range is one complete version, or the progress of the history. */
+    /** Each range is one complete version, a {@link PartialRange}, or the progress of the history. */
     @Override
     public List<SequenceRange> syncRanges() {
         List<SequenceRange> ranges = rangesOf(log -> true);
+        for (OriginLog log : store.logs.all())
+            if (log.origin.shared() && log.outOfOrderHash() != 0) ranges.add(PartialRange.of(log));
         long progress = store.logs.position().progress();
         if (progress > 0) ranges.add(new SequenceRange(HISTORY_SOURCE, progress, progress));
         return ranges;
@@ -598,8 +600,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     @Override
     public boolean contains(SequenceRange range) {
         if (range.source() == HISTORY_SOURCE) return store.logs.position().progress() >= range.last();
+
         OriginLog log = store.logs.get(range.source());
-        return log != null && log.complete >= range.last();
+        return log == null ? PartialRange.isContainedIn(store.logs, range) : log.complete >= range.last();
     }
 
     /** Returns whether this node will not fetch a peer's range: it has archived the origin, or that is no member's. */

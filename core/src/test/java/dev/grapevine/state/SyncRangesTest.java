@@ -1,0 +1,47 @@
+package dev.grapevine.state;
+
+import static dev.grapevine.state.DrivenReplica.REMOTE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.state.StateMessage.Delta;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A writer that dies may leave a gap for good. A newcomer must still get what lies beyond it before it is ready. */
+class SyncRangesTest {
+    private final DrivenReplica member = new DrivenReplica(1_000_000);
+    private final DrivenReplica newcomer = new DrivenReplica(1_000_000);
+
+    private static void deliver(DrivenReplica node, int... versions) {
+        StateStore writer = new StateStore(0);
+        for (int i = 1; i <= 5; i++) writer.put(REMOTE, StateKey.shared("m", "k" + i), null, Value.of(new byte[1]), 0);
+        for (int version : versions) {
+            StateKey key = StateKey.shared("m", "k" + version);
+            var item = new Segment.Item(version, key, writer.entryOf(key));
+            node.receive(1, new Delta(List.of(new Segment(REMOTE, version - 1, version, 0, 0, List.of(item))), false));
+        }
+    }
+
+    private boolean hasCaughtUp() {
+        return member.replica.syncRanges().stream().allMatch(newcomer.replica::contains);
+    }
+
+    @Test
+    void everyUpdateBeyondAGapCounts() {
+        deliver(member, 1, 3, 4);
+        deliver(newcomer, 1, 4);
+        assertThat(hasCaughtUp()).isFalse();
+        deliver(newcomer, 3);
+        assertThat(hasCaughtUp()).isTrue();
+        deliver(newcomer, 2);
+        assertThat(hasCaughtUp()).isTrue();
+    }
+
+    @Test
+    void aRangeThatCanNoLongerMatchIsWithdrawn() {
+        deliver(member, 3);
+        long source = member.replica.syncRanges().getFirst().source();
+        deliver(member, 5);
+        assertThat(member.replica.syncRanges()).noneMatch(range -> range.source() == source);
+    }
+}
