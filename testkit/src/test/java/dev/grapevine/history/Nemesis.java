@@ -34,7 +34,7 @@ final class Nemesis {
     record StartedCutOff(double until) {}
 
     /** The only fault for so long is a partition between these processes and all others. */
-    record Split(List<Instance> side, double seconds) {}
+    record Split(List<Instance> side, double seconds, boolean isRestConnected) {}
 
     /** These processes have declared all others failed, and the partition lasts for another three seconds. */
     record SideFormed(List<Instance> side) {}
@@ -104,7 +104,11 @@ final class Nemesis {
     private void split() {
         List<Instance> side = cluster.plan.zoneFaults() ? oneZone() : someOf(cluster.active());
         double seconds = 20;
-        history.add(null, new Split(side, seconds));
+        // A disconnected pair that loses its last relay is two sides.
+        boolean isRestConnected = cluster.active().stream()
+                .anyMatch(other -> !side.contains(other)
+                        && !cluster.plan.network().affects(Degradation.PAIR_DISCONNECTED, other.host));
+        history.add(null, new Split(side, seconds, isRestConnected));
         block(Partition.isolate(hosts(side)), Partition.Scope.ALL, "partition of " + side, seconds);
         cluster.sleep(seconds - 3);
         if (side.size() == 1 && cluster.active().size() > 1)

@@ -249,6 +249,7 @@ final class RingInvariants {
             List<Instance> side = split.fact().side();
             if (!history.isOnlyDisturbance(split.at(), split.fact().seconds() - 1)) continue;
             if (side.stream().filter(instance -> instance.opensRings).count() > tolerated(history)) continue;
+            if (!split.fact().isRestConnected()) continue;
             for (List<Tenure> tenures : byKey(history, LEASED)) {
                 if (!isOwned(tenures, split.at(), owner -> true)) continue;
                 for (double after : List.of(CRASH_FAILOVER, split.fact().seconds() - 1))
