@@ -176,12 +176,27 @@ final class GapRepair {
         entry.announcers.add(next); // to the end of the queue
         // A few losses probably happened further up the tree. Grafting elsewhere would leave two eager links.
         boolean graft = true;
-        if (log != null && log.parent != null && context.neighbors.contains(log.parent)) {
+        boolean hasParent = log != null && log.parent != null && context.neighbors.contains(log.parent);
+        if (log != null && hasParent) {
             boolean isNotParent = !next.equals(log.parent);
             graft = isNotParent && log.misses >= MISSES_TO_GRAFT;
             if (isNotParent) log.misses++;
         }
         request(id, id.number(), entry, next, graft && context.neighbors.contains(next));
+        if (!hasParent && entry.graft) requestFollowing(id, next);
+    }
+
+    /** A new parent will not push what it has already announced, so waiting for that would only add a timeout. */
+    private void requestFollowing(BatchId grafted, Address parent) {
+        for (int ahead = 1; ahead < BATCHES_PER_REQUEST; ahead++) {
+            BatchId id = new BatchId(grafted.publisher(), grafted.number() + ahead);
+            Missing entry = missing.get(id);
+            if (entry == null
+                    || entry.attempts > 0
+                    || !entry.announcers.contains(parent)
+                    || context.nowNanos < inTransitUntilNanos(id)) return;
+            request(id, id.number(), entry, parent, true);
+        }
     }
 
     /**

@@ -1003,4 +1003,13 @@ class TopicProtocolTest {
 
         assertThat(tick(12_000 * MS)).doesNotContain(new Effect.Publish<>(new TopicEvent.CutOff(REMOTE, B)));
     }
+
+    @Test
+    void aGraftAlsoRequestsTheLaterBatchesThatTheNewParentHasAnnounced() {
+        for (int number = 1; number <= 2; number++) {
+            var announce = new TopicMessage.Announce(Urgency.LAZY, List.of(new Available(KEY, number, 0)));
+            handle(new Input.Received<>(B, announce), (number - 1) * 40 * MS);
+        }
+        assertThat(tick(60 * MS)).contains(new Effect.Send<>(B, new TopicMessage.Want(KEY, 1, 2, true)));
+    }
 }
