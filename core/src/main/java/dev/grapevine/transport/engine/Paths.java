@@ -168,6 +168,12 @@ final class Paths {
         return context.nowNanos - path.confirmedNanos <= CONFIRMATION_TIMEOUTS * context.timeoutNanos;
     }
 
+    /** Returns whether the peer has acked a probe recently. */
+    boolean isConfirmed(Address peer) {
+        Path path = paths.get(peer);
+        return path != null && isConfirmed(path);
+    }
+
     private boolean isWorse(Path path) {
         return !path.carrier.equals(path.preferred) || path.hasTcpFailed();
     }

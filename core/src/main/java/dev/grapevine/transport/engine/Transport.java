@@ -571,7 +571,9 @@ public final class Transport {
 
         @Override
         public boolean hasOtherWay(Address peer) {
-            return context.isLiveMember(peer) && !paths.carrier(peer, true).isTcp() && !context.host.isCongested();
+            return context.isLiveMember(peer)
+                    && !paths.carrier(peer, true).isTcp()
+                    && (!context.host.isCongested() || paths.isConfirmed(peer));
         }
 
         @Override

@@ -99,4 +99,18 @@ class BlockedTcpTest {
         assertThat(overTcp).containsExactly(false, true, true);
         assertThat(a.failures).isEmpty();
     }
+
+    /** The cluster counts as congested for up to a minute after a series of faults. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void duringCongestionOnlyAConfirmedPathBypassesALateConnection(boolean isConfirmed) {
+        a.isCongested = true;
+        a.losesTcpTo = to -> true;
+        if (isConfirmed) a.act(t -> t.verifyPath(b.address()));
+
+        a.send(b, 10, RELIABLE);
+        net.run(2 * TIMEOUT);
+
+        assertThat(b.received).hasSize(isConfirmed ? 1 : 0);
+    }
 }

@@ -98,6 +98,7 @@ final class TransportNet {
         Predicate<Node> losesTcpTo = to -> false;
         Consumer<ByteBuffer> onWrite = bytes -> {};
         boolean refusesTcp;
+        boolean isCongested;
         long connectNanos = HOP;
 
         /** Longer writes arrive without their last byte. */
@@ -234,6 +235,11 @@ final class TransportNet {
         @Override
         public void onExchangeFailed(Address peer, int id, CloseReason reason) {
             failures.add(peer);
+        }
+
+        @Override
+        public boolean isCongested() {
+            return isCongested;
         }
 
         @Override
