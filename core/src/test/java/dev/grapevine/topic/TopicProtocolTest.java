@@ -1006,10 +1006,8 @@ class TopicProtocolTest {
 
     @Test
     void aGraftAlsoRequestsTheLaterBatchesThatTheNewParentHasAnnounced() {
-        for (int number = 1; number <= 2; number++) {
-            var announce = new TopicMessage.Announce(Urgency.LAZY, List.of(new Available(KEY, number, 0)));
-            handle(new Input.Received<>(B, announce), (number - 1) * 40 * MS);
-        }
-        assertThat(tick(60 * MS)).contains(new Effect.Send<>(B, new TopicMessage.Want(KEY, 1, 2, true)));
+        receive(B, announce(Urgency.LAZY, 1, 0), 0);
+        receive(B, announce(Urgency.LAZY, 2, 0), 40 * MS);
+        assertThat(tick(60 * MS)).contains(send(B, new TopicMessage.Want(KEY, 1, 2, true)));
     }
 }
