@@ -15,7 +15,7 @@ public final class Figures {
     public static void main(String[] arguments) throws Exception {
         List<String> parts = arguments.length == 0 ? PARTS : List.of(arguments);
         if (!PARTS.containsAll(parts)) {
-            System.err.println("usage: scripts/figures [" + String.join("] [", PARTS) + "]");
+            System.err.println("usage: scripts/figures [--measure] [" + String.join("] [", PARTS) + "]");
             System.exit(2);
         }
         Path root = Path.of("..");
