@@ -65,6 +65,9 @@ final class BroadcastTree {
         }
         // All copies expire together, or old batches would circulate indefinitely.
         boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos();
+                // After a long pause its age would be a guess, which other members would adopt. A later copy has the true one.
+        boolean isUnusable =
+                expired || publisher.guarantee().isReliable() && context.maxQueuedNanos() > TopicProtocol.CUT_OFF_NANOS;
         // Only the age that the sender reports proves a loss. A response that aged in a local queue is requested again.
         boolean isGone = payload.ageMillis() * 1_000_000L >= publisher.windowNanos();
         if (isGone && publisher.guarantee().isReliable()) { // all earlier batches have expired too
@@ -76,7 +79,7 @@ final class BroadcastTree {
             return null;
         }
         if (log == null) {
-            if (expired || context.isLocal(publisher)) return null; // expired, or forged in this node's name
+            if (isUnusable || context.isLocal(publisher)) return null; // the latter is forged in this node's name
             if (payload.requested() && publishedNanos <= context.evictedBeforeNanos)
                 return null; // may have been delivered before its log was evicted
             log = open(publisher, number, publishedNanos, from);
@@ -91,7 +94,8 @@ final class BroadcastTree {
             acks.onReceived(log, from, data);
             return null;
         }
-        if (expired
+        if (isUnusable
+
                 || log.isReliable()
                         && log.contiguousUpTo() > 0
                         && number > log.contiguousUpTo() + PublisherLog.MAX_AHEAD) return null;

@@ -244,7 +244,7 @@ final class MessageStore {
         for (Map.Entry<Long, PublisherLog.Retained> first;
                 (first = log.retained.firstEntry()) != null;
                 evictEarly(log, true)) {
-            long untilNanos = first.getValue().publishedNanos - first.getValue().suspendedNanos + windowNanos;
+            long untilNanos = log.expiryNanos(first.getValue());
             if (context.nowNanos < untilNanos) {
                 next = untilNanos;
                 break;

@@ -105,14 +105,26 @@ final class TopicContext {
 
     /** Records a pause of {@code nanos}. Messages handled in the next second may have been queued for all of it. */
     void onResume(long nanos) {
-        resumedNanos = nowNanos;
-        pauseNanos = nanos;
+                // Working off the backlog often causes further pauses. They do not count towards that second.
+        if (nanos < pauseNanos && nowNanos - nanos - resumedNanos < RESUME_NANOS) {
+            resumedNanos += nanos;
+        } else {
+            resumedNanos = nowNanos;
+            pauseNanos = nanos;
+        }
+
     }
 
     /** Converts the age that a sender reports into a publication time on this node's clock. */
     long publishedNanos(int ageMillis) {
-        return nowNanos - ageMillis * 1_000_000L - (nowNanos - resumedNanos < RESUME_NANOS ? pauseNanos : 0);
+        return nowNanos - ageMillis * 1_000_000L - maxQueuedNanos();
     }
+
+    /** Returns how long the message being handled may have waited in a socket. */
+    long maxQueuedNanos() {
+        return nowNanos - resumedNanos < RESUME_NANOS ? pauseNanos : 0;
+    }
+
 
     ProtocolContext node() {
         if (node == null) throw new IllegalStateException("not handling an input");

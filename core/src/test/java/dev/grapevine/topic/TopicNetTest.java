@@ -223,7 +223,8 @@ class TopicNetTest {
                             new TopicMessage.Payload(
                                     publisher.key(), publisher, 0, MINUTE_MILLIS - 10_000, true, batch)));
         }
-        net.inject(2, new Input.Received<>(net.address(0), Batches.gone(publisher, Batches.end(5), MINUTE_MILLIS, 0)));
+                var gone = Batches.gone(publisher, Batches.end(5), MINUTE_MILLIS, 0);
+        for (int peer : List.of(0, 1)) net.inject(2, new Input.Received<>(net.address(peer), gone));
         assertThat(delivered(2)).hasSize(2);
         assertThat(lost(2)).containsExactly("4..5");
     }
@@ -712,5 +713,50 @@ class TopicNetTest {
             assertThat(lost(node)).isEmpty();
             assertThat(delivered(node)).hasSizeGreaterThan(500);
         }
+    }
+
+    @Test
+    void whatWaitedDuringALongPauseIsFetchedAgainEvenIfAShortOneFollows() {
+        start(3);
+        for (long nanos : List.of(30 * SECOND, 200 * MS))
+            net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(nanos, 1)));
+        receiveOld(1, 0);
+        assertThat(delivered(2)).isEmpty();
+        net.run(2 * SECOND);
+        receiveOld(1, 0);
+        assertThat(delivered(2)).hasSize(1);
+    }
+
+        @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aMessageCannotHaveExpiredBeforeAnEarlierOne(int earlier) {
+        start(3);
+        receiveOld(earlier, 40_000);
+        receiveOld(4, 40_000);
+        receiveOld(3, MINUTE_MILLIS);
+        for (int number = 1; number <= 3; number++) receiveOld(number, 40_000);
+        assertThat(lost(2)).isEmpty();
+        assertThat(delivered(2)).hasSize(4);
+    }
+
+
+
+    @Test
+    void aNewcomerReportsAHoleThatExpiresInParts() {
+        start(3);
+        receiveOld(1, 50_000);
+        receiveOld(6, 20_000);
+        net.run(12 * SECOND);
+        receiveOld(2, MINUTE_MILLIS);
+        receiveOld(5, MINUTE_MILLIS);
+        assertThat(lost(2)).containsExactly("2..2", "3..5");
+    }
+
+    /** Gives node 2 a requested batch of a publisher that has gone. */
+    private void receiveOld(int number, int ageMillis) {
+        PublisherId publisher = new PublisherId("gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
+        Batch batch = Batches.single(number, new byte[3]);
+        var payload = new TopicMessage.Payload(publisher.key(), publisher, 0, ageMillis, true, batch);
+        net.inject(2, new Input.Received<>(net.address(0), payload));
     }
 }

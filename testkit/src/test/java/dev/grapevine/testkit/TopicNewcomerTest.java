@@ -1,0 +1,67 @@
+package dev.grapevine.testkit;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Codec;
+import dev.grapevine.core.Guarantee;
+import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A copy that waited in a socket has an uncertain age. A member that starts when it expires must still see no hole. */
+class TopicNewcomerTest {
+    private static final TopicOptions FIFO = TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO);
+
+    @GrapevineTest(nodes = 4, seeds = 3)
+    void afterAPause(SimulatedCluster cluster) {
+                cluster.after(ofSeconds(10), () -> cluster.pause(1));
+        cluster.after(ofSeconds(42), () -> cluster.resume(1));
+        assertNewcomersSeeNoHole(cluster);
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 3)
+    void afterAShortPartition(SimulatedCluster cluster) {
+        cluster.after(ofSeconds(10), () -> cluster.after(ofSeconds(4), cluster.partition(1)::heal));
+        assertNewcomersSeeNoHole(cluster);
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 3)
+    void afterALongPartition(SimulatedCluster cluster) {
+        cluster.after(ofSeconds(10), () -> cluster.after(ofSeconds(20), cluster.partition(1)::heal));
+        assertNewcomersSeeNoHole(cluster);
+    }
+
+    
+
+        @GrapevineTest(nodes = 4, seeds = 3)
+    void afterAPauseThatNeighborsWaitFor(SimulatedCluster cluster) {
+        cluster.after(ofSeconds(10), () -> cluster.pause(1));
+        cluster.after(ofSeconds(19), () -> cluster.resume(1));
+        assertNewcomersSeeNoHole(cluster);
+    }
+
+    private static void assertNewcomersSeeNoHole(SimulatedCluster cluster) {
+        List<String> holes = new ArrayList<>();
+        cluster.deploy(node -> {
+            Topic<byte[]> topic = node.topic("t", Codec.BYTES, FIFO);
+            List<Long> received = new ArrayList<>();
+            topic.onLost(loss -> holes.add(node.name() + " at " + cluster.now() + ": " + loss));
+            topic.onMessage(message -> {
+                if (!received.isEmpty() && message.sequence() != received.getLast() + 1)
+                    holes.add(message.sequence() + " follows " + received.getLast());
+                received.add(message.sequence());
+            });
+            return topic;
+        });
+        for (int i = 0; i < 1_100; i++) {
+            cluster.node(0).topic("t", Codec.BYTES, FIFO).publish(new byte[i % 10 == 0 ? 5_000 : 100]);
+            if (i == 500) cluster.loss(0.02);
+            if (i > 500 && i % 30 == 0) cluster.restart(3);
+            cluster.runFor(ofMillis(100));
+        }
+        assertThat(holes).isEmpty();
+    }
+}
