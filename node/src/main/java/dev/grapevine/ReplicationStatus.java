@@ -45,7 +45,7 @@ public final class ReplicationStatus {
 
     /** Returns a hash of the visible state. It is equal on nodes that have converged. */
     public long digest() {
-        return replica.driver().read(replica.store()::contentHash);
+        return replica.driver().read(replica.store()::valuesHash);
     }
 
     /** Returns the number of keys with a value. */

@@ -122,9 +122,13 @@ public final class StateStore {
         return collector.tombstones();
     }
 
-    /** Returns a hash that is equal on stores with the same visible values. */
+    /** Returns a hash that is equal on stores with the same visible values and LWW deletes. */
     public long contentHash() {
         return visible.contentHash();
+    }
+    /** Like {@link #contentHash}, but without LWW deletes, so that it does not change when they are collected. */
+    public long valuesHash() {
+        return visible.valuesHash();
     }
 
     /** Returns whether no node state of an ended process is still visible. */

@@ -18,6 +18,8 @@ final class VisibleEntries {
 
     private final TreeSet<StateKey> inherited = new TreeSet<>(); // node state of ended processes
     private long contentHash;
+    private long deletesHash; // their part of it
+
     private volatile int keysWithValue;
 
     VisibleEntries(long hashSecret) {
@@ -32,6 +34,14 @@ final class VisibleEntries {
 
     long contentHash() {
         return contentHash;
+    }
+
+    long valuesHash() {
+        return contentHash ^ deletesHash;
+    }
+
+    private static long hashIfDeleted(StateKey key, Entry entry) {
+        return !entry.siblings().isEmpty() && entry.latest().value().isDelete() ? entry.contentHash(key) : 0;
     }
 
     /** Returns the visible entry, unless it belongs to an ended process; {@link Entry#ABSENT} for none. */
@@ -64,6 +74,8 @@ final class VisibleEntries {
         if (before.hasSiblingsOf(after)
                 && (!hasDeadline || before.liveSiblings().equals(after.liveSiblings()))) return;
         contentHash ^= before.contentHash(key) ^ after.contentHash(key);
+        deletesHash ^= hashIfDeleted(key, before) ^ hashIfDeleted(key, after);
+
         changes.add(new Changed(key, before, after));
     }
 

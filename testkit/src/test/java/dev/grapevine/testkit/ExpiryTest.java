@@ -292,4 +292,23 @@ class ExpiryTest {
         cluster.runFor(ofSeconds(30));
         assertThat(map(ahead == 0 ? 1 : 0).get("k")).hasValue("v");
     }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void theDigestIgnoresWhatDeletedAndExpiredKeysLeaveBehind(SimulatedCluster cluster) {
+        var state = cluster.node(0).state();
+        var map = state.lwwMap("map", Codec.STRING);
+        map.put("kept", "v").join();
+        cluster.runFor(Duration.ofSeconds(10));
+        long digest = state.status().digest();
+
+        map.put("expired", "v", Duration.ofSeconds(1)).join();
+        map.put("deleted", "v").join();
+        assertThat(state.status().digest()).isNotEqualTo(digest);
+        map.remove("deleted").join();
+        for (int minute = 0; minute <= 20; minute++) {
+            cluster.runFor(Duration.ofMinutes(1));
+            for (var node : cluster.nodes())
+                assertThat(node.state().status().digest()).isEqualTo(digest);
+        }
+    }
 }
