@@ -105,14 +105,13 @@ final class TopicContext {
 
     /** Records a pause of {@code nanos}. Messages handled in the next second may have been queued for all of it. */
     void onResume(long nanos) {
-                // Working off the backlog often causes further pauses. They do not count towards that second.
+        // Working off the backlog often causes further pauses. They do not count towards that second.
         if (nanos < pauseNanos && nowNanos - nanos - resumedNanos < RESUME_NANOS) {
-            resumedNanos += nanos;
+            resumedNanos = Math.min(nowNanos, resumedNanos + nanos); // a suspend takes no monotonic time
         } else {
             resumedNanos = nowNanos;
             pauseNanos = nanos;
         }
-
     }
 
     /** Converts the age that a sender reports into a publication time on this node's clock. */
@@ -124,7 +123,6 @@ final class TopicContext {
     long maxQueuedNanos() {
         return nowNanos - resumedNanos < RESUME_NANOS ? pauseNanos : 0;
     }
-
 
     ProtocolContext node() {
         if (node == null) throw new IllegalStateException("not handling an input");

@@ -223,7 +223,7 @@ class TopicNetTest {
                             new TopicMessage.Payload(
                                     publisher.key(), publisher, 0, MINUTE_MILLIS - 10_000, true, batch)));
         }
-                var gone = Batches.gone(publisher, Batches.end(5), MINUTE_MILLIS, 0);
+        var gone = Batches.gone(publisher, Batches.end(5), MINUTE_MILLIS, 0);
         for (int peer : List.of(0, 1)) net.inject(2, new Input.Received<>(net.address(peer), gone));
         assertThat(delivered(2)).hasSize(2);
         assertThat(lost(2)).containsExactly("4..5");
@@ -727,7 +727,7 @@ class TopicNetTest {
         assertThat(delivered(2)).hasSize(1);
     }
 
-        @ParameterizedTest
+    @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void aMessageCannotHaveExpiredBeforeAnEarlierOne(int earlier) {
         start(3);
@@ -739,8 +739,6 @@ class TopicNetTest {
         assertThat(delivered(2)).hasSize(4);
     }
 
-
-
     @Test
     void aNewcomerReportsAHoleThatExpiresInParts() {
         start(3);
@@ -750,6 +748,15 @@ class TopicNetTest {
         receiveOld(2, MINUTE_MILLIS);
         receiveOld(5, MINUTE_MILLIS);
         assertThat(lost(2)).containsExactly("2..2", "3..5");
+    }
+
+    @Test
+    void twoClockStepsDelayMessagesNoLongerThanOne() {
+        start(3);
+        for (long seconds : List.of(400L, 20L)) net.inject(2, new Input.ClockJumped<>(seconds * SECOND));
+        net.run(SECOND);
+        receiveOld(1, 0);
+        assertThat(delivered(2)).hasSize(1);
     }
 
     /** Gives node 2 a requested batch of a publisher that has gone. */
