@@ -65,7 +65,7 @@ final class BroadcastTree {
         }
         // All copies expire together, or old batches would circulate indefinitely.
         boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos();
-                // After a long pause its age would be a guess, which other members would adopt. A later copy has the true one.
+        // After a long pause its age would be a guess, which other members would adopt. A later copy has the true one.
         boolean isUnusable =
                 expired || publisher.guarantee().isReliable() && context.maxQueuedNanos() > TopicProtocol.CUT_OFF_NANOS;
         // Only the age that the sender reports proves a loss. A response that aged in a local queue is requested again.
@@ -95,7 +95,6 @@ final class BroadcastTree {
             return null;
         }
         if (isUnusable
-
                 || log.isReliable()
                         && log.contiguousUpTo() > 0
                         && number > log.contiguousUpTo() + PublisherLog.MAX_AHEAD) return null;

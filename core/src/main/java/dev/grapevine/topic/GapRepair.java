@@ -530,7 +530,7 @@ final class GapRepair {
         // members must confirm the loss. If this node has not seen so high a batch number, several responses are
         // required, so that one bad packet does no harm. They may all come from one member, which may be the only one
         // left from that time.
-                boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos()
+        boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos()
                 && !log.hasUnexpiredUpTo(last.number(), context.nowNanos);
         if (last.number() > log.highest || !expired) {
             LossReport report = lossReports.remove(key);

@@ -108,7 +108,7 @@ final class PublisherLog {
     private final ArrayList<Link> links = new ArrayList<>(0); // few, so a search is faster than a map
     // Every batch up to here was seen or skipped; the start until the oldest retained batch is known.
     private Position contiguous;
-        private boolean gapFollowsMessage;
+    private boolean gapFollowsMessage;
     private long endOffset; // of the newest batch received
     long reportedLimit; // in the last ack to the parent
     List<Long> reportedPaused = List.of(); // likewise
@@ -225,7 +225,7 @@ final class PublisherLog {
     }
 
     private void advanceOver(Span batch) {
-                contiguous = batch.end;
+        contiguous = batch.end;
         gapFollowsMessage = true;
 
         if (batch.headers == null) sequences.onSkipped(batch.end.sequence() - batch.start.sequence(), contiguousUpTo());
@@ -282,7 +282,7 @@ final class PublisherLog {
         advanceContiguous();
     }
 
-        /** Returns whether this node received a batch before its first gap, so that its subscribers see a hole. */
+    /** Returns whether this node received a batch before its first gap, so that its subscribers see a hole. */
     boolean gapFollowsMessage() {
         return gapFollowsMessage;
     }
@@ -297,10 +297,11 @@ final class PublisherLog {
         return batch.publishedNanos - batch.suspendedNanos + publisher.windowNanos();
     }
 
-
     /** Returns whether this node has given batches up, and the next one exists and may still arrive. */
     boolean awaitsBatchAfterLoss() {
-        return contiguousUpTo() <= skippedUpTo && Math.max(highest, highestAdvertised) > contiguousUpTo() && !retained.isEmpty();
+        return contiguousUpTo() <= skippedUpTo
+                && Math.max(highest, highestAdvertised) > contiguousUpTo()
+                && !retained.isEmpty();
     }
 
     /** Returns the runs of retained batches beyond the first gap that arrived by {@code nanos}, each at most so long. */
