@@ -5,9 +5,9 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Codec;
-import dev.grapevine.core.Guarantee;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
+import dev.grapevine.core.Guarantee;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,7 +17,7 @@ class TopicNewcomerTest {
 
     @GrapevineTest(nodes = 4, seeds = 3)
     void afterAPause(SimulatedCluster cluster) {
-                cluster.after(ofSeconds(10), () -> cluster.pause(1));
+        cluster.after(ofSeconds(10), () -> cluster.pause(1));
         cluster.after(ofSeconds(42), () -> cluster.resume(1));
         assertNewcomersSeeNoHole(cluster);
     }
@@ -34,9 +34,7 @@ class TopicNewcomerTest {
         assertNewcomersSeeNoHole(cluster);
     }
 
-    
-
-        @GrapevineTest(nodes = 4, seeds = 3)
+    @GrapevineTest(nodes = 4, seeds = 3)
     void afterAPauseThatNeighborsWaitFor(SimulatedCluster cluster) {
         cluster.after(ofSeconds(10), () -> cluster.pause(1));
         cluster.after(ofSeconds(19), () -> cluster.resume(1));
