@@ -56,7 +56,7 @@ final class CoordinationLoad {
         journal.every(500, this::holdLock);
         RateLimiter limiter = group.rateLimiter("api", RateLimit.of(PERMITS_PER_SECOND, Duration.ofSeconds(1)));
         journal.every(200, () -> decide(limiter));
-        journal.every(200, () -> useOnce(limiter, UUID.randomUUID().toString()));
+        journal.every(2 * Journal.INTERVAL_MILLIS, () -> useOnce(limiter));
     }
 
     private void holdLock() {
@@ -79,7 +79,8 @@ final class CoordinationLoad {
     }
 
     /** Names that never return must leave nothing on the heap. */
-    private void useOnce(RateLimiter limiter, String name) {
+    private void useOnce(RateLimiter limiter) {
+        String name = UUID.randomUUID().toString();
         limiter.tryAcquire(name).join();
         group.lock(name).acquire(Duration.ofSeconds(10)).join().close();
     }

@@ -19,6 +19,11 @@ final class Journal {
     /** Once this file exists beside the histories, writes stop, so that the replicas can converge. */
     static final String STOP_WRITES = "stop-writes";
 
+    /** How many messages, writes and requests each member makes per second. */
+    static final int RATE = Integer.getInteger("grapevine.rate", 10);
+
+    static final long INTERVAL_MILLIS = 1_000 / RATE;
+
     final String host;
     final String processId;
     private final Path lines;

@@ -206,6 +206,7 @@ final class SoakCluster implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Xmx256m",
+                "-Dgrapevine.rate=" + Journal.RATE,
                 "-cp",
                 classPath,
                 SoakMember.class.getName(),

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
  * scripts/long-runs soak
  * </pre>
  *
- * Properties: {@code grapevine.minutes} (120), {@code grapevine.members} (5), {@code grapevine.seed} (1), and {@code
+ * Properties: {@code grapevine.minutes} (120), {@code grapevine.members} (5), {@code grapevine.seed} (1),
+ * {@code grapevine.rate} (10; see {@link Journal#RATE}), and {@code
  * grapevine.upgradeFrom}, an older checkout built with {@code scripts/maven -DskipTests package}, which the cluster runs
  * until the rolling restart halfway through.
  */

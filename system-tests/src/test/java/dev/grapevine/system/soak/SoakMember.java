@@ -95,7 +95,7 @@ public final class SoakMember {
         traffic.start();
         journal.writeEvery(10_000, this::publishAndWrite);
         journal.writeEvery(120_000, this::gossip);
-        journal.every(100, this::sendRequests);
+        journal.every(Journal.INTERVAL_MILLIS, this::sendRequests);
         journal.every(10_000, () -> node.aggregate("members").read().join());
         journal.every(10_000, this::report);
         journal.write("ready " + journal.processId);
@@ -110,7 +110,6 @@ public final class SoakMember {
 
     /** Publishes a message and writes to the replicated state. */
     private void publishAndWrite() {
-
         String text = journal.processId + " " + ++published;
         journal.write("publishing " + text);
         topic(node).publish(text).join();

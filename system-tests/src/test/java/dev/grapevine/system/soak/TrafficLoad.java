@@ -15,8 +15,6 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** Messages and expiring keys, too many to record: the subscriber itself checks that each stream has no gap or duplicate. */
 final class TrafficLoad {
-    private static final long INTERVAL_MILLIS = 100;
-
     private final Grapevine node;
     private final Journal journal;
     private final Topic<byte[]> topic;
@@ -32,10 +30,10 @@ final class TrafficLoad {
     }
 
     void start() {
-        journal.writeEvery(INTERVAL_MILLIS, this::publish);
+        journal.writeEvery(Journal.INTERVAL_MILLIS, this::publish);
         LwwMap<byte[]> sessions = node.state().lwwMap("sessions", Codec.BYTES);
         journal.writeEvery(
-                INTERVAL_MILLIS,
+                Journal.INTERVAL_MILLIS,
                 () -> sessions.put(UUID.randomUUID().toString(), payload(), Duration.ofSeconds(20))
                         .join());
     }
