@@ -33,7 +33,6 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -142,11 +141,7 @@ public final class Agent implements AutoCloseable, AgentControl {
                             token != null,
                             settings.getBoolean("http.prefer-zone"))
                     .table();
-            SSLContext tls = tls(settings);
-            if (tls != null)
-                node.onHealthCheck(new HttpsCertificateCheck(
-                        Path.of(settings.getString("http.certificate")),
-                        Path.of(settings.getString("http.private-key"))));
+            ReloadingKeyStore tls = tls(settings);
             String readToken = settings.getString("http.read-token");
             AuthFilter auth = new AuthFilter(token, readToken.isEmpty() ? null : readToken, names);
             int connections = (int) Math.min(settings.getLong("http.max-connections-per-client"), Integer.MAX_VALUE);
@@ -154,6 +149,7 @@ public final class Agent implements AutoCloseable, AgentControl {
                     "http.address = " + settings.getString("http.address"),
                     () -> new ApiServer(httpAddress, tls, auth, routes, connections));
             resources.add(api);
+            if (tls != null) node.onHealthCheck(new HttpsCertificateCheck(tls));
             http = api.address();
         }
         if (dnsAddress != null) {
@@ -166,11 +162,11 @@ public final class Agent implements AutoCloseable, AgentControl {
         }
     }
 
-    private static @Nullable SSLContext tls(Settings settings) {
+    private static @Nullable ReloadingKeyStore tls(Settings settings) {
         String certificate = settings.getString("http.certificate");
         String key = settings.getString("http.private-key");
         if (certificate.isEmpty() && key.isEmpty()) return null;
-        return ReloadingKeyStore.context(Path.of(certificate), Path.of(key));
+        return new ReloadingKeyStore(Path.of(certificate), Path.of(key));
     }
 
     @FunctionalInterface

@@ -1,47 +1,49 @@
 package dev.grapevine.agent;
 
 import dev.grapevine.NodeHealth;
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Reason;
+import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.runtime.CertificateExpiry;
-import dev.grapevine.tls.internal.PemFiles;
-import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
 
-/** Reports an HTTPS certificate that is about to expire, or whose file has become unusable. */
+/** Reports that the HTTPS certificate being served is about to expire, or that its files cannot replace it. */
 final class HttpsCertificateCheck implements NodeHealth.Check {
-    private final Path file;
-    private final Path key;
-    private volatile List<NodeHealth.Reason> reasons = List.of();
+    private static final int TIMEOUT_SECONDS = 5; // as for the files of the members' TLS
 
-    HttpsCertificateCheck(Path file, Path key) {
-        this.file = file;
-        this.key = key;
+    private final ReloadingKeyStore store;
+    private long reloads; // these two are used by one thread at a time
+    private int secondsWithoutReload;
+    private volatile List<Reason> reasons = List.of();
+
+    HttpsCertificateCheck(ReloadingKeyStore store) {
+        this.store = store;
     }
 
     @Override
-    public List<NodeHealth.Reason> reasons() {
+    public List<Reason> reasons() {
         return reasons;
     }
 
     @Override
     public void onSecond() {
-        try {
-            PemFiles.keyStore(file, key); // the server keeps its old certificate unless the two match
-            List<X509Certificate> chain = Stream.of(PemFiles.certificates(file))
-                    .map(X509Certificate.class::cast)
-                    .toList();
-            reasons = CertificateExpiry.warning(chain, Instant.now())
-                    .map(warning -> reason(NodeHealth.Kind.CERTIFICATE_EXPIRING, warning))
-                    .stream()
-                    .toList();
-        } catch (IllegalArgumentException e) {
-            reasons = List.of(reason(NodeHealth.Kind.TLS_RELOAD_FAILED, "cannot be reloaded: " + e.getMessage()));
-        }
+        long before = reloads;
+        reloads = store.reloads();
+        secondsWithoutReload = reloads == before ? secondsWithoutReload + 1 : 0;
+        Optional<String> failure = secondsWithoutReload > TIMEOUT_SECONDS
+                ? Optional.of("its file system has not responded for over " + TIMEOUT_SECONDS + " s")
+                : store.failure();
+        List<Reason> found = new ArrayList<>();
+        CertificateExpiry.warning(store.chain(), Instant.now())
+                .ifPresent(warning -> found.add(reason(Kind.CERTIFICATE_EXPIRING, warning)));
+        failure.ifPresent(why -> found.add(reason(Kind.TLS_RELOAD_FAILED, "cannot be reloaded: " + why)));
+        reasons = List.copyOf(found);
     }
 
-    private static NodeHealth.Reason reason(NodeHealth.Kind kind, String predicate) {
-        return new NodeHealth.Reason(kind, List.of(), "http.certificate " + predicate);
+    private static Reason reason(Kind kind, String predicate) {
+        return new Reason(kind, List.of(), "http.certificate " + predicate);
     }
 }

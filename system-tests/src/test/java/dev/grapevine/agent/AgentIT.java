@@ -8,9 +8,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.microsoft.playwright.Page;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.agent.health.InsecureTrustManager;
 import dev.grapevine.system.Chromium;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -29,7 +31,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
+import java.nio.file.StandardCopyOption;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -844,9 +846,29 @@ class AgentIT {
         awaitBody(b, "/v1/health/service/skip-true?passing", "skip-true");
         awaitBody(b, "/v1/health/service/skip-false", "certification path");
 
-        FileTime before = Files.getLastModifiedTime(chain);
         generateCertificate(directory, "renewed");
-        Files.setLastModifiedTime(chain, FileTime.from(before.toInstant().plusSeconds(9)));
+        await().atMost(TIMEOUT).until(() -> subject(a).equals("CN=renewed"));
+    }
+
+    @Test
+    void aCertificateFileThatHangsShowsInHealthAndBlocksNoHandshake(@TempDir Path directory) throws Exception {
+        generateCertificate(directory, "first");
+        Path chain = directory.resolve("chain.pem");
+        Path key = directory.resolve("key.pem");
+        Agent a = start("a", Map.of("http.certificate", chain.toString(), "http.private-key", key.toString()));
+        Path pipe = directory.resolve("pipe"); // without a writer, it blocks its reader as a lost mount does
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        Files.move(pipe, key, StandardCopyOption.ATOMIC_MOVE);
+
+        await().atMost(TIMEOUT).until(() -> a.node().health().has(NodeHealth.Kind.TLS_RELOAD_FAILED));
+        assertThat(subject(a)).isEqualTo("CN=first");
+
+        OutputStream writer = Files.newOutputStream(key);
+        Files.delete(key);
+        writer.close();
+        generateCertificate(directory, "renewed");
+        await().atMost(TIMEOUT).until(() -> !a.node().health().has(NodeHealth.Kind.TLS_RELOAD_FAILED));
         assertThat(subject(a)).isEqualTo("CN=renewed");
     }
 

@@ -18,7 +18,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
-import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -60,6 +59,7 @@ public final class ApiServer implements AutoCloseable {
     private final int connectionsPerClient;
     private final Javalin javalin;
     private final String address;
+    private final @Nullable Thread certificateWatcher;
 
     /**
      * Binds the address and starts serving.
@@ -67,19 +67,19 @@ public final class ApiServer implements AutoCloseable {
      * @param tls null for plain HTTP
      * @throws java.net.BindException if the address is in use
      */
-    public ApiServer(InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes)
+    public ApiServer(InetSocketAddress address, @Nullable ReloadingKeyStore tls, AuthFilter auth, List<Route> routes)
             throws IOException {
         this(address, tls, auth, routes, DEFAULT_CONNECTIONS_PER_CLIENT);
     }
 
     /**
-     * Like {@link #ApiServer(InetSocketAddress, SSLContext, AuthFilter, List)}.
+     * Like {@link #ApiServer(InetSocketAddress, ReloadingKeyStore, AuthFilter, List)}.
      *
      * @param connectionsPerClient beyond which an address gets 429; 0 for no limit
      */
     public ApiServer(
             InetSocketAddress address,
-            @Nullable SSLContext tls,
+            @Nullable ReloadingKeyStore tls,
             AuthFilter auth,
             List<Route> routes,
             int connectionsPerClient)
@@ -89,7 +89,7 @@ public final class ApiServer implements AutoCloseable {
 
     ApiServer(
             InetSocketAddress address,
-            @Nullable SSLContext tls,
+            @Nullable ReloadingKeyStore tls,
             AuthFilter auth,
             List<Route> routes,
             int connectionsPerClient,
@@ -111,9 +111,10 @@ public final class ApiServer implements AutoCloseable {
             channel.close();
             throw e;
         }
+        certificateWatcher = tls == null ? null : tls.watch();
     }
 
-    private void configureServer(JavalinConfig config, ServerSocketChannel channel, @Nullable SSLContext tls) {
+    private void configureServer(JavalinConfig config, ServerSocketChannel channel, @Nullable ReloadingKeyStore tls) {
         config.startup.showJavalinBanner = false;
         config.startup.showOldJavalinVersionWarning = false;
         config.startup.startupWatcherEnabled = false;
@@ -133,7 +134,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private ServerConnector connector(
-            Server server, HttpConfiguration http, ServerSocketChannel channel, @Nullable SSLContext tls) {
+            Server server, HttpConfiguration http, ServerSocketChannel channel, @Nullable ReloadingKeyStore tls) {
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         http.addCustomizer(new IgnoreMethodOverride());
         HttpConnectionFactory factory = new HttpConnectionFactory(http);
@@ -141,7 +142,7 @@ public final class ApiServer implements AutoCloseable {
         if (tls == null) connector = new ServerConnector(server, factory);
         else {
             SslContextFactory.Server ssl = new SslContextFactory.Server();
-            ssl.setSslContext(tls);
+            ssl.setSslContext(tls.context());
             // Clients usually connect by IP address, which Jetty's SNI host check would reject.
             http.addCustomizer(new SecureRequestCustomizer(false));
             connector = new ServerConnector(server, ssl, factory);
@@ -184,6 +185,7 @@ public final class ApiServer implements AutoCloseable {
 
     @Override
     public void close() {
+        if (certificateWatcher != null) certificateWatcher.interrupt();
         javalin.stop();
         requestThreads.shutdownNow();
     }

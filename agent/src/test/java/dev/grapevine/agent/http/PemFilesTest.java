@@ -36,7 +36,7 @@ class PemFilesTest {
 
     private static void assertRejected(Path chain, Path key, String message) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> ReloadingKeyStore.context(chain, key))
+                .isThrownBy(() -> new ReloadingKeyStore(chain, key))
                 .withMessageContaining(message)
                 .withMessageNotContaining("\n");
         assertThatIllegalArgumentException()
@@ -52,7 +52,7 @@ class PemFilesTest {
         Path key = VECTORS.resolve(kind + "-" + format + ".key");
 
         assertThat(subjects(PemFiles.keyStore(chain, key))).containsExactly("CN=" + kind, "CN=ca");
-        assertThat(ReloadingKeyStore.context(chain, key)).isNotNull();
+        assertThat(new ReloadingKeyStore(chain, key).context()).isNotNull();
         assertThat(PemFiles.context(VECTORS.resolve("ca.pem"), chain, key)).isNotNull();
     }
 
@@ -115,9 +115,19 @@ class PemFilesTest {
         Path key = Files.writeString(directory.resolve("key"), text("ec-sec1.key"));
         ReloadingKeyStore store = new ReloadingKeyStore(chain, key);
 
-        Files.setLastModifiedTime(Files.writeString(chain, text("rsa.pem")), FileTime.fromMillis(0));
+        overwriteKeepingTheTime(chain, "rsa.pem");
+        store.reload();
         assertThat(subjects(store.getKeyStore())).startsWith("CN=ec");
-        Files.setLastModifiedTime(Files.writeString(key, text("rsa-pkcs1.key")), FileTime.fromMillis(0));
+        assertThat(store.failure().orElseThrow()).contains("is not the key of");
+        overwriteKeepingTheTime(key, "rsa-pkcs1.key");
+        store.reload();
         assertThat(subjects(store.getKeyStore())).startsWith("CN=rsa");
+        assertThat(store.failure()).isEmpty();
+    }
+
+    /** Images and package stores give all files one modification time. */
+    private static void overwriteKeepingTheTime(Path file, String vector) throws IOException {
+        FileTime time = Files.getLastModifiedTime(file);
+        Files.setLastModifiedTime(Files.writeString(file, text(vector)), time);
     }
 }

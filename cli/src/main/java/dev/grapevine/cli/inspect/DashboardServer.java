@@ -14,7 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import javax.net.ssl.SSLContext;
 
 /** Starts the HTTP server of a command, with the agent's {@code http} settings from the environment. */
 final class DashboardServer {
@@ -59,8 +58,8 @@ final class DashboardServer {
         String key = setting("PRIVATE_KEY");
         try {
             AuthFilter.checkProtected(address, token, isOpen());
-            SSLContext tls =
-                    chain.isEmpty() && key.isEmpty() ? null : ReloadingKeyStore.context(Path.of(chain), Path.of(key));
+            ReloadingKeyStore tls =
+                    chain.isEmpty() && key.isEmpty() ? null : new ReloadingKeyStore(Path.of(chain), Path.of(key));
             return new ApiServer(address, tls, new AuthFilter(token.isEmpty() ? null : token, hostNames), routes);
         } catch (BindException e) {
             throw new IOException(
