@@ -50,6 +50,7 @@ public final class Releases {
         Files.write(directory.resolve("packets.txt"), packets);
         Files.write(directory.resolve("messages.txt"), MessageSampler.record(packets));
         Files.write(directory.resolve("vectors.txt"), VectorsTest.compute());
+        Files.write(directory.resolve("agent-json.txt"), AgentJsonTest.record());
         DataDirectoryIT.record(directory.resolve("data"));
         AgentDirectoryIT.record(directory.resolve("agent"));
     }
