@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Either side may forget a session at any time. It then answers a packet with the start of its header, like a stateless
  * reset in QUIC (RFC 9000, section 10.3), and the other asks for new keys.
+ *
+ * <p>Keys are replaced make-before-break: the old ones stay in use while the handshake for the new ones may still succeed.
  */
 final class PairwiseSessions implements Datagrams {
     /** Twice what both sides may request during one handshake, at one request per ack timeout. */
@@ -42,6 +44,7 @@ final class PairwiseSessions implements Datagrams {
         final SecretKey receiveKey;
         final long createdNanos = context.nowNanos;
         boolean awaitsFirstPacket; // until which the requester may not have the keys
+        boolean predatesCertificate; // this node's
         int sent;
 
         @Nullable
@@ -58,7 +61,7 @@ final class PairwiseSessions implements Datagrams {
         }
     }
 
-    /** Packets that wait for keys. */
+    /** A request for keys, and the packets that wait for them. */
     private final class Pending {
         final long sinceNanos = context.nowNanos;
         final List<byte[]> bodies = new ArrayList<>();
@@ -97,7 +100,9 @@ final class PairwiseSessions implements Datagrams {
         while (!pending.isEmpty()) {
             long waitedNanos = context.nowNanos - pending.firstEntry().getValue().sinceNanos;
             if (pendingBytes <= MAX_PENDING_BYTES && waitedNanos < Transport.HANDSHAKE_TIMEOUT_NANOS) break;
-            takePending(pending.firstEntry().getKey());
+            Address peer = pending.firstEntry().getKey();
+            takePending(peer);
+            sending.remove(peer);
         }
     }
 
@@ -131,9 +136,12 @@ final class PairwiseSessions implements Datagrams {
         sending.remove(peer);
     }
 
+    /** Replaces the keys for each peer at the next packet, so that it learns this node's new certificate. */
     void rekeyAll() {
-        sending.clear();
-        for (Session session : byId.values()) session.awaitsFirstPacket = false;
+        for (Session session : byId.values()) {
+            session.awaitsFirstPacket = false;
+            session.predatesCertificate = true;
+        }
     }
 
     void removeIf(Predicate<TlsPeer> test) {
@@ -159,7 +167,8 @@ final class PairwiseSessions implements Datagrams {
     public boolean receive(Address from, Address source, ByteBuffer packet, Inbox inbox) {
         Session session = byId.get(context.tlsEnvelope.salt(packet));
         if (packet.remaining() == Envelope.PAIRWISE_PREFIX_BYTES) { // a reset
-            if (session != null) sending.remove(session.address, session);
+            // At once, so that a probe that was lost does not time out during the handshake.
+            if (session != null && sending.remove(session.address, session)) requestKeys(session.address);
             return false;
         }
         if (session == null) {
@@ -175,8 +184,12 @@ final class PairwiseSessions implements Datagrams {
         this.source = source;
         allowance = isValidated ? Integer.MAX_VALUE : AMPLIFICATION * packet.remaining();
         if (session.awaitsFirstPacket) sendWith(session);
-        else if (!sending.containsKey(session.address) && !context.isOtherThanMemberAt(session.address, session.peer))
-            reset(source, packet); // this node wants new keys, and perhaps only the peer can connect
+        else if (!context.isOtherThanMemberAt(session.address, session.peer)) {
+            Session current = sending.get(session.address);
+            if (current == null)
+                reset(source, packet); // this node wants new keys, and perhaps only the peer can connect
+            else if (current.predatesCertificate) requestKeys(session.address);
+        }
         if (isValidated && !from.equals(session.address) && context.host.memberAt(from) == null) {
             sending.remove(session.translated, session); // some replies come later, such as the acks of indirect probes
             session.translated = from;
@@ -233,20 +246,24 @@ final class PairwiseSessions implements Datagrams {
         }
         Address peer = context.advertisedAddress(to); // a dual-stack member may have swapped its addresses
         Session session = sending.get(peer);
-        if (session != null
-                && context.nowNanos - session.createdNanos < lifetimeNanos / 2
-                && !context.isOtherThanMemberAt(to, session.peer)) transmit(session, context.socketAddress(to), body);
-        else requestKeys(peer, body);
+        if (session == null || context.isOtherThanMemberAt(to, session.peer)) {
+            sending.remove(peer);
+            pendingBytes += body.remaining();
+            requestKeys(peer).bodies.add(Encoded.copyOf(body).bytes());
+            return;
+        }
+        transmit(session, context.socketAddress(to), body);
+        if (session.predatesCertificate || context.nowNanos - session.createdNanos >= lifetimeNanos / 2)
+            requestKeys(peer);
     }
 
-    private void requestKeys(Address to, ByteBuffer body) {
-        sending.remove(to);
-        Pending packets = pending.computeIfAbsent(to, absent -> new Pending());
-        pendingBytes += body.remaining();
-        packets.bodies.add(Encoded.copyOf(body).bytes());
-        if (context.nowNanos < packets.nextRequestNanos) return;
-        packets.nextRequestNanos = context.nowNanos + context.timeoutNanos;
-        pool.send(to, new KeyRequest().typed(), false);
+    private Pending requestKeys(Address to) {
+        Pending request = pending.computeIfAbsent(to, absent -> new Pending());
+        if (context.nowNanos >= request.nextRequestNanos) {
+            request.nextRequestNanos = context.nowNanos + context.timeoutNanos;
+            pool.send(to, new KeyRequest().typed(), false);
+        }
+        return request;
     }
 
     private List<byte[]> takePending(Address peer) {

@@ -15,6 +15,7 @@ import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
+import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.sim.TestRuns;
 import dev.grapevine.stack.NodeEvent;
@@ -40,6 +41,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whole nodes above {@link SimulatedTls}: probes, pairwise keys, eviction and expiry. */
 class TlsClusterTest {
@@ -151,6 +153,9 @@ class TlsClusterTest {
             run(5);
         }
         run(30);
+        // After a renewal, UDP probes go on with the old keys. Now nobody has any.
+        for (Host host : sim.hosts()) sim.command(host, new TlsCommand.Reauthenticate(true));
+        run(30);
         assertNobodyWasSuspected();
     }
 
@@ -227,7 +232,7 @@ class TlsClusterTest {
     void aMemberWithoutKeysStillLeavesGracefully() {
         cluster(20);
         handshakeMillis = 800;
-        sim.command(host(7), new TlsCommand.Reauthenticate(false));
+        sim.command(host(7), new TlsCommand.Reauthenticate(true));
         sim.command(host(7), new MemberCommand.Leave());
         run(20);
         assertNobodyWasSuspected();
@@ -254,13 +259,59 @@ class TlsClusterTest {
                 .isEqualTo(300);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aRenewalAtEitherEndDelaysNoSmallRequest(int renewing) {
+        cluster(3);
+        handshakeMillis = 1_000;
+        notAfterMillis--;
+        sim.command(host(renewing), new TlsCommand.Reauthenticate(false));
+
+        PeerIdentity caller = sendRequestsThatArriveAtOnce(10).identity();
+
+        assertThat(caller.notAfterMillis()).as("from a new handshake").isEqualTo(notAfterMillis);
+        assertNobodyWasSuspected();
+    }
+
     @Test
-    void pairwiseKeysAreReplacedAfterSixHours() {
+    void aRenewalWhileTcpIsDownTakesEffectAfterwards() {
+        cluster(3);
+        sim.network().partition(new Partition.Everywhere(), Partition.Scope.TCP);
+        notAfterMillis--;
+        sim.command(host(0), new TlsCommand.Reauthenticate(false));
+        run(20);
+        sim.network().heal();
+        run(60);
+
+        assertThat(sendRequestsThatArriveAtOnce(1).identity().notAfterMillis()).isEqualTo(notAfterMillis);
+        assertThat(liveMembers()).containsOnly(3);
+    }
+
+    /** Returns the last of them. */
+    private RequestReceived sendRequestsThatArriveAtOnce(int seconds) {
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        List<RequestReceived> received = List.of();
+        for (int sent = 1; sent <= 10 * seconds; sent++) {
+            sim.command(
+                    host(0), new RpcCommand.Request(host(1).address().host(), "echo", "", new byte[0], 1_000_000_000));
+            sim.runFor(Duration.ofMillis(100));
+            received = events.stream()
+                    .filter(RequestReceived.class::isInstance)
+                    .map(RequestReceived.class::cast)
+                    .toList();
+            assertThat(received).hasSize(sent);
+        }
+        return received.getLast();
+    }
+
+    @Test
+    void pairwiseKeysAreReplacedAfterSixHoursWithoutADelay() {
         cluster(2);
         handshakes = 0;
+        handshakeMillis = 1_000;
         run(6 * 3_600 - 60);
         assertThat(handshakes).isZero();
-        run(60);
+        sendRequestsThatArriveAtOnce(60);
         assertThat(handshakes).isPositive();
         assertNobodyWasSuspected();
     }
