@@ -11,6 +11,7 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
@@ -111,7 +112,10 @@ public final class CassandraObserver implements AutoCloseable {
                             .tls(tls == null ? null : tls::createSSLEngine)
                             .maxStreams(2 * MAX_NODES, MAX_NODES)
                             .streamIdle(IDLE_TIMEOUT),
-                    event -> dispatch(event, listener, tlsError));
+                    event -> {
+                        if (event instanceof CassandraEvent published) listener.accept(published);
+                    },
+                    recordingTo(tlsError));
             return new CassandraObserver(advertised, loop, host, tlsError);
         } catch (IOException | RuntimeException e) {
             if (loop != null) loop.close();
@@ -145,10 +149,15 @@ public final class CassandraObserver implements AutoCloseable {
         }
     }
 
-    private static void dispatch(
-            Event event, Consumer<? super CassandraEvent> listener, AtomicReference<String> tlsError) {
-        if (event instanceof CassandraEvent published) listener.accept(published);
-        else if (event instanceof RuntimeEvent.TlsFailed failed) tlsError.set(failed.message());
+    /** Runs on the event loop: a listener might learn of the error only after a snapshot has shown the failure. */
+    private static MachineObserver recordingTo(AtomicReference<String> tlsError) {
+        return new MachineObserver() {
+            @Override
+            public boolean wants(Event event) {
+                if (event instanceof RuntimeEvent.TlsFailed failed) tlsError.set(failed.message());
+                return true;
+            }
+        };
     }
 
     /** Returns the advertised address. */
