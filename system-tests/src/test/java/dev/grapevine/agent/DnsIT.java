@@ -201,7 +201,8 @@ class DnsIT {
                 .until(() -> {
                     if (lookUp(a, WEB, Type.A).size() != 3
                             || lookUp(a, "b.node.consul.", Type.A).isEmpty())
-                        throw new IllegalStateException("an instance was dropped");
+                        throw new IllegalStateException("an instance was dropped; the members are "
+                                + a.node().members());
                     return a.node().liveMembers() == 1;
                 });
         assertThat(agents.get(a, "/v1/health/state/critical").body())
