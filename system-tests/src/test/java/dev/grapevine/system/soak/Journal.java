@@ -24,6 +24,9 @@ final class Journal {
 
     static final long INTERVAL_MILLIS = 1_000 / RATE;
 
+    /** Identifies this process. A PID would not: the kernel reuses them within a run. */
+    final long startNanos = System.nanoTime();
+
     final String host;
     final String processId;
     private final Path lines;
@@ -31,7 +34,7 @@ final class Journal {
 
     Journal(String host, Path lines) {
         this.host = host;
-        this.processId = host + "/" + ProcessHandle.current().pid();
+        this.processId = host + "/" + startNanos;
         this.lines = lines;
     }
 

@@ -40,7 +40,7 @@ final class TrafficLoad {
 
     private void publish() {
         topic.publish(ByteBuffer.wrap(payload())
-                        .putLong(ProcessHandle.current().pid())
+                        .putLong(journal.startNanos)
                         .putLong(sent)
                         .array())
                 .join();
