@@ -47,7 +47,7 @@ final class Connection implements Stream.Handler {
     private long receivedNanos;
     private long progressNanos;
     private long stallDueNanos = NEVER;
-    private long connectDueNanos = NEVER;
+    private long bypassDueNanos = NEVER;
     private boolean isBypassed;
     private boolean replacesUdp;
     private boolean isHandshaking;
@@ -63,7 +63,7 @@ final class Connection implements Stream.Handler {
 
     void open(Address to) {
         stream = streams.open(to, context.host.receiverTag(to), CONNECT_TIMEOUTS * context.timeoutNanos, this);
-        connectDueNanos = context.nowNanos + context.timeoutNanos;
+        bypassDueNanos = context.nowNanos + context.timeoutNanos;
         onProgress(true);
         schedule();
     }
@@ -72,7 +72,7 @@ final class Connection implements Stream.Handler {
         return stream != null && stream.isReady();
     }
 
-    /** Returns whether reliable messages take another way, because the peer's host is late to accept it. */
+    /** Returns whether reliable messages take another way, because connecting or the TLS handshake is slow. */
     boolean isBypassed() {
         return isBypassed && !isReady();
     }
@@ -154,14 +154,15 @@ final class Connection implements Stream.Handler {
 
     @Override
     public void onConnected(Stream connected) {
-        connectDueNanos = NEVER;
         isHandshaking = context.settings.dialsTls();
         if (isHandshaking) stallDueNanos = context.nowNanos + Streams.AUTHENTICATION_TIMEOUT_NANOS;
+        else bypassDueNanos = NEVER;
     }
 
     @Override
     public void onReady(Stream ready) {
         isHandshaking = false;
+        bypassDueNanos = NEVER;
         readyNanos = context.nowNanos;
         activeNanos = context.nowNanos;
         onProgress(false);
@@ -235,14 +236,14 @@ final class Connection implements Stream.Handler {
 
     private void schedule() {
         if (stream == null) return;
-        long dueNanos = Math.min(Math.min(ackDueNanos, stallDueNanos), connectDueNanos);
+        long dueNanos = Math.min(Math.min(ackDueNanos, stallDueNanos), bypassDueNanos);
         streams.setDeadline(stream, Math.min(dueNanos, idleDueNanos(stream)));
     }
 
     @Override
     public void onDeadline(Stream open) {
         long now = context.nowNanos;
-        if (now >= connectDueNanos) bypass(open.remote);
+        if (now >= bypassDueNanos) bypass(open.remote);
         if (now >= ackDueNanos) streams.write(open, takeAck(open));
         if (now >= idleDueNanos(open)
                 || now >= stallDueNanos && peer != null && (isHandshaking || pool.givesUp(peer, progressNanos))) {
@@ -255,10 +256,11 @@ final class Connection implements Stream.Handler {
 
     /**
      * Races the attempt with another way, as in RFC 8305. Behind a firewall that drops TCP, a message would otherwise
-     * wait for the connect timeout at each hop of its gossip.
+     * wait for the connect timeout at each hop of its gossip. And a TLS handshake on a busy host would hold up every
+     * request that follows one large one.
      */
     private void bypass(Address to) {
-        connectDueNanos = NEVER;
+        bypassDueNanos = NEVER;
         isBypassed = pool.hasOtherWay(to);
         if (isBypassed) pool.onUnsent(to, takeReliable());
     }

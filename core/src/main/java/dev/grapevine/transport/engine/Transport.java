@@ -573,6 +573,7 @@ public final class Transport {
         public boolean hasOtherWay(Address peer) {
             return context.isLiveMember(peer)
                     && !paths.carrier(peer, true).isTcp()
+                    && carriers.handshakeEndNanos(peer) < context.nowNanos
                     && (!context.host.isCongested() || paths.isConfirmed(peer));
         }
 

@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -273,6 +274,38 @@ class TlsClusterTest {
         assertNobodyWasSuspected();
     }
 
+    /** Periodic work finds its connections closed, and all members start it at the same moment. */
+    @ParameterizedTest
+    @ValueSource(ints = {2_000, 100_000})
+    void requestsWaitForASlowHandshakeOnlyOneAckTimeout(int firstBytes) {
+        cluster(3);
+        handshakeMillis = 2_000;
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        request(firstBytes);
+        request(0);
+
+        sim.runFor(Duration.ofMillis(300));
+
+        assertThat(receivedRequests()).hasSize(2).allMatch(request -> request.identity() != null);
+    }
+
+    @Test
+    void requestsStayInOrderAndReturnToTcpAfterASlowHandshake() {
+        cluster(3);
+        handshakeMillis = 1_000;
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        List<Integer> sizes = IntStream.range(20_000, 20_300).boxed().toList();
+        for (int bytes : sizes) {
+            if (bytes == 20_200) datagrams = 0;
+            request(bytes);
+            sim.runFor(Duration.ofMillis(10));
+        }
+
+        assertThat(datagrams).as("fewer than one request would take").isLessThan(20_000 / 1_200);
+        assertThat(receivedRequests()).map(request -> request.payload().length).isEqualTo(sizes);
+        assertNobodyWasSuspected();
+    }
+
     @Test
     void aRenewalWhileTcpIsDownTakesEffectAfterwards() {
         cluster(3);
@@ -290,18 +323,24 @@ class TlsClusterTest {
     /** Returns the last of them. */
     private RequestReceived sendRequestsThatArriveAtOnce(int seconds) {
         sim.command(host(1), new RpcCommand.SetHandler("echo", true));
-        List<RequestReceived> received = List.of();
         for (int sent = 1; sent <= 10 * seconds; sent++) {
-            sim.command(
-                    host(0), new RpcCommand.Request(host(1).address().host(), "echo", "", new byte[0], 1_000_000_000));
+            request(0);
             sim.runFor(Duration.ofMillis(100));
-            received = events.stream()
-                    .filter(RequestReceived.class::isInstance)
-                    .map(RequestReceived.class::cast)
-                    .toList();
-            assertThat(received).hasSize(sent);
+            assertThat(receivedRequests()).hasSize(sent);
         }
-        return received.getLast();
+        return receivedRequests().getLast();
+    }
+
+    private void request(int bytes) {
+        sim.command(
+                host(0), new RpcCommand.Request(host(1).address().host(), "echo", "", new byte[bytes], 1_000_000_000));
+    }
+
+    private List<RequestReceived> receivedRequests() {
+        return events.stream()
+                .filter(RequestReceived.class::isInstance)
+                .map(RequestReceived.class::cast)
+                .toList();
     }
 
     @Test
