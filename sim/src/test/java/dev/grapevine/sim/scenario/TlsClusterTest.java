@@ -290,6 +290,21 @@ class TlsClusterTest {
     }
 
     @Test
+    void withoutKeysALargeRequestWaitsForTheHandshake() {
+        cluster(2);
+        handshakeMillis = 500;
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        for (Host host : sim.hosts()) sim.command(host, new TlsCommand.Reauthenticate(true));
+        datagrams = 0;
+        request(100_000);
+
+        run(1);
+
+        assertThat(receivedRequests()).hasSize(1);
+        assertThat(datagrams).as("fewer than it would take").isLessThan(100_000 / 1_500);
+    }
+
+    @Test
     void requestsStayInOrderAndReturnToTcpAfterASlowHandshake() {
         cluster(3);
         handshakeMillis = 1_000;
