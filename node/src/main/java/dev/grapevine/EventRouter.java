@@ -10,6 +10,7 @@ import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -84,6 +85,13 @@ final class EventRouter implements MachineObserver {
 
     @Override
     public boolean wants(Event event) {
+        // With many topics there is one of these per message, and only listeners need them.
+        if (event instanceof TopicEvent.Delivered) listeners.publish(event);
+        else route(event);
+        return false; // each listener has its own queue
+    }
+
+    private void route(Event event) {
         // First, or a quick listener would read a member list that is older than its event.
         if (event instanceof MemberChanged) publishMembership();
         if (event instanceof MemberChanged change
@@ -96,7 +104,6 @@ final class EventRouter implements MachineObserver {
                 event instanceof RequestReceived || event instanceof InspectionRequested || event instanceof RingEvent;
         if (isInternal) routeInternally(event);
         else listeners.publish(event);
-        return false; // each listener has its own queue
     }
 
     @Override

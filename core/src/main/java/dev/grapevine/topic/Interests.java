@@ -37,11 +37,7 @@ final class Interests {
 
     /** Corrects the parent if it has pushed too much or too little. */
     void onPushed(PublisherLog log, Runs runs) {
-        for (Runs.Cursor run = runs.cursor(); run.next(); ) {
-            if (run.isPresent() == isWanted(log, run.bucket())) continue;
-            update(log);
-            return;
-        }
+        if (!runs.hasExactly(bucket -> isWanted(log, bucket))) update(log);
     }
 
     private boolean isWanted(PublisherLog log, int bucket) {

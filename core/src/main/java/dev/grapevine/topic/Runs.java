@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param count of the messages, including omitted ones; not on the wire
  * @param presentCount of those that are not omitted; not on the wire
  * @param fullBytes the size of all headers, bodies and tables, including omitted ones; not on the wire
+ * @param buckets the {@linkplain TopicFilter#bucket bucket} of each run, so that filters need not parse the headers; not on the wire
  * @param headers for each run the topic, and as varints the first sequence number, the count and the size of the body
  * @param omitted a bit for each run, as in {@link BitSet#toByteArray}
  * @param bodies the {@link Messages#bytes} of the other runs
@@ -34,6 +35,7 @@ public record Runs(
         int count,
         int presentCount,
         int fullBytes,
+        char[] buckets,
         byte[] headers,
         byte[] omitted,
         byte[] bodies,
@@ -41,15 +43,20 @@ public record Runs(
         byte[] tables)
         implements Encodable {
     private static final byte[] NONE = Headers.NONE;
+    private static final char[] NO_BUCKETS = {};
+    private static final int MIN_HEADER_BYTES = 5;
 
     /** Packs a single run of any size, or several that fit {@link Messages#MAX_BATCH_BYTES}. */
     public static Runs of(List<Run> runs) {
         Fields headers = Fields.growingWriter();
+        char[] buckets = new char[runs.size()];
         List<ByteBuffer> bodies = new ArrayList<>(runs.size());
         int count = 0;
         boolean hasTables = false;
         for (Run run : runs) {
-            headers.string(run.topic(), 1, Run.MAX_TOPIC_BYTES);
+            byte[] topic = run.topic().getBytes(StandardCharsets.UTF_8);
+            buckets[bodies.size()] = (char) TopicFilter.bucket(topic, 0, topic.length);
+            headers.bytes(topic, Run.MAX_TOPIC_BYTES);
             headers.varint(run.firstSequence());
             headers.varint(run.messages().count());
             headers.varint(run.messages().bytes().length);
@@ -59,7 +66,15 @@ public record Runs(
         }
         byte[] joined = join(bodies);
         Runs packed = new Runs(
-                count, count, headers.position() + joined.length, headers.toByteArray(), NONE, joined, NONE, NONE);
+                count,
+                count,
+                headers.position() + joined.length,
+                buckets,
+                headers.toByteArray(),
+                NONE,
+                joined,
+                NONE,
+                NONE);
         return hasTables ? packed.withTablesOf(runs) : packed;
     }
 
@@ -73,6 +88,7 @@ public record Runs(
                 count,
                 presentCount,
                 fullBytes + sizes.capacity() + joined.length,
+                buckets,
                 headers,
                 omitted,
                 bodies,
@@ -82,7 +98,7 @@ public record Runs(
 
     // It keeps fullBytes, by which a retained batch is accounted for.
     private Runs withoutTables() {
-        return new Runs(count, presentCount, fullBytes, headers, omitted, bodies, NONE, NONE);
+        return new Runs(count, presentCount, fullBytes, buckets, headers, omitted, bodies, NONE, NONE);
     }
 
     // A whole array is not copied, so the messages of a batch with one topic never are.
@@ -100,9 +116,9 @@ public record Runs(
         return new Cursor(this);
     }
 
-    /** Returns a cursor that must not be asked for bodies. */
+    /** Returns a cursor that must not be asked for bodies or buckets. */
     static Cursor cursor(byte[] headers) {
-        return new Runs(0, 0, 0, headers, NONE, NONE, NONE, NONE).cursor();
+        return new Runs(0, 0, 0, NO_BUCKETS, headers, NONE, NONE, NONE, NONE).cursor();
     }
 
     int presentBytes() {
@@ -112,13 +128,24 @@ public record Runs(
     /** Returns whether a body of one of these topics is omitted. */
     boolean lacks(TopicFilter topics) {
         if (omitted.length == 0) return false;
-        for (Cursor run = cursor(); run.next(); ) if (!run.isPresent() && topics.contains(run.bucket())) return true;
+        for (int run = 0; run < buckets.length; run++)
+            if (!isPresent(run) && topics.contains(buckets[run])) return true;
         return false;
     }
 
+    /** Returns whether it has the bodies of these buckets, and no others. */
+    boolean hasExactly(IntPredicate wanted) {
+        for (int run = 0; run < buckets.length; run++) if (isPresent(run) != wanted.test(buckets[run])) return false;
+        return true;
+    }
+
+    private boolean isPresent(int run) {
+        return run / 8 >= omitted.length || (omitted[run / 8] >> run % 8 & 1) == 0;
+    }
+
     /** Returns a copy with only the bodies of these buckets. */
-    Runs filter(IntPredicate buckets) {
-        return select(run -> run.isPresent() && buckets.test(run.bucket()) ? run : null);
+    Runs filter(IntPredicate wanted) {
+        return select(run -> run.isPresent() && wanted.test(run.bucket()) ? run : null);
     }
 
     /** Returns a copy that also has the bodies of another copy. */
@@ -155,6 +182,7 @@ public record Runs(
                         count,
                         present,
                         fullBytes,
+                        buckets,
                         headers,
                         bits,
                         join(selected),
@@ -168,6 +196,7 @@ public record Runs(
                 0,
                 0,
                 0,
+                NO_BUCKETS,
                 f.bytes(headers, Messages.MAX_BATCH_BYTES),
                 f.bytes(omitted, Messages.MAX_BATCH_BYTES / 8),
                 f.bytes(bodies, TopicMessage.MAX_BYTES),
@@ -180,18 +209,20 @@ public record Runs(
         return f.hasMore(tableSizes.length > 0) ? f.bytes(bytes, Messages.MAX_BATCH_BYTES) : NONE;
     }
 
-    /** Checks arrays from the network, and returns them with their totals. */
+    /** Checks arrays from the network, and returns them with their totals and buckets. */
     private Runs validate(Fields f) {
         int messages = 0;
         int present = 0;
         int bodyBytes = 0;
         int tableBytes = 0;
+        char[] found = new char[headers.length / MIN_HEADER_BYTES];
         Cursor run = cursor();
         while (run.next()) {
             messages += run.count;
             if (run.isPresent()) present += run.count;
             bodyBytes += run.bodyBytes;
             f.check(run.hasValidTopic() && run.firstSequence > 0 && run.count > 0);
+            found[run.index] = (char) TopicFilter.bucket(headers, run.topicOffset, run.topicBytes);
             f.check(run.count <= Math.max(1, run.bodyBytes));
             f.check(bodyBytes <= TopicMessage.MAX_BYTES && run.bodyEnd <= bodies.length);
             if (run.isPresent() && run.count > 1) f.check(Messages.fill(run.count, run.body()));
@@ -204,7 +235,16 @@ public record Runs(
         f.check(run.tableEnd == tables.length);
         f.check(tableSizes.length == 0 || tableSizes.length == Character.BYTES * (run.index + 1));
         int bytes = headers.length + bodyBytes + tableSizes.length + tableBytes;
-        return new Runs(messages, present, bytes, headers, omitted, bodies, tableSizes, tables);
+        return new Runs(
+                messages,
+                present,
+                bytes,
+                Arrays.copyOf(found, run.index + 1),
+                headers,
+                omitted,
+                bodies,
+                tableSizes,
+                tables);
     }
 
     @Override
@@ -269,7 +309,7 @@ public record Runs(
         }
 
         int bucket() {
-            return TopicFilter.bucket(runs.headers, topicOffset, topicBytes);
+            return runs.buckets[index];
         }
 
         long firstSequence() {
@@ -281,7 +321,7 @@ public record Runs(
         }
 
         boolean isPresent() {
-            return index / 8 >= runs.omitted.length || (runs.omitted[index / 8] >> index % 8 & 1) == 0;
+            return runs.isPresent(index);
         }
 
         /** Returns the messages of a run that is present. They do not keep those of other topics in memory. */
