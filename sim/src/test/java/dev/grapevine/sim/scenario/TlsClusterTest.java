@@ -3,8 +3,11 @@ package dev.grapevine.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.Input;
+import dev.grapevine.core.Machine;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Profile;
@@ -12,7 +15,10 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rpc.RpcProtocol;
+import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Partition;
@@ -41,6 +47,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -56,6 +63,28 @@ class TlsClusterTest {
     private long startMillis;
     private int handshakes;
     private int datagrams;
+
+    /** Can close the connections that its host opens, and leave those that it accepts. */
+    private static final class EgressFirewall implements Machine {
+        final SimulatedTls tls;
+        boolean isBlocking;
+
+        EgressFirewall(SimulatedTls tls) {
+            this.tls = tls;
+        }
+
+        @Override
+        public void handle(Input input, long nowNanos, Effects effects) {
+            if (isBlocking && input instanceof Input.StreamConnected(long stream))
+                effects.add(new Effect.CloseStream(stream));
+            else tls.handle(input, nowNanos, effects);
+        }
+
+        @Override
+        public long nextDeadlineNanos() {
+            return tls.nextDeadlineNanos();
+        }
+    }
 
     TlsClusterTest() {
         sim.onEvent(new Observer() {
@@ -91,11 +120,11 @@ class TlsClusterTest {
                         List.of(),
                         ProtocolSettings.DEFAULT,
                         TransportSettings.DEFAULT.withMode(mode).withTls(BY_NAME));
-                return new SimulatedTls(
+                return new EgressFirewall(new SimulatedTls(
                         new NodeMachine(settings, start.random()),
                         peer -> new PeerIdentity("", List.of(peer.host()), notAfterMillis),
                         () -> handshakeMillis * 1_000_000,
-                        start.random().split());
+                        start.random().split()));
             }));
         run(30);
         assertThat(liveMembers()).containsOnly(members);
@@ -117,7 +146,7 @@ class TlsClusterTest {
         return sim.hosts().stream()
                 .map(Host::machine)
                 .filter(Objects::nonNull)
-                .map(machine -> ((SimulatedTls) machine).node.membership().liveMembers())
+                .map(machine -> ((EgressFirewall) machine).tls.node.membership().liveMembers())
                 .toList();
     }
 
@@ -127,6 +156,10 @@ class TlsClusterTest {
                         && Set.of(Status.SUSPECT, Status.FAILED)
                                 .contains(change.member().status()))
                 .isEmpty();
+    }
+
+    private void assertNoFaultWasReported() {
+        assertNobodyWasSuspected();
         assertThat(events).filteredOn(PathChanged.class::isInstance).isEmpty();
     }
 
@@ -140,7 +173,7 @@ class TlsClusterTest {
         run(60);
         assertThat(datagrams).isGreaterThan(60 * members);
         assertThat(handshakes).isZero();
-        assertNobodyWasSuspected();
+        assertNoFaultWasReported();
     }
 
     @ParameterizedTest
@@ -157,7 +190,7 @@ class TlsClusterTest {
         // After a renewal, UDP probes go on with the old keys. Now nobody has any.
         for (Host host : sim.hosts()) sim.command(host, new TlsCommand.Reauthenticate(true));
         run(30);
-        assertNobodyWasSuspected();
+        assertNoFaultWasReported();
     }
 
     @Test
@@ -168,7 +201,7 @@ class TlsClusterTest {
         handshakes = 0;
         run(30);
         assertThat(handshakes).isZero();
-        assertNobodyWasSuspected();
+        assertNoFaultWasReported();
     }
 
     @Test
@@ -187,7 +220,7 @@ class TlsClusterTest {
     void replayedPacketsAreIgnored() {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
         cluster(3);
-        NodeMachine node = ((SimulatedTls) host(0).machine()).node;
+        NodeMachine node = ((EgressFirewall) host(0).machine()).tls.node;
         long before = node.goodPackets();
         capture.replayAll(null, host(0).address());
         sim.runFor(Duration.ofMillis(100));
@@ -236,7 +269,7 @@ class TlsClusterTest {
         sim.command(host(7), new TlsCommand.Reauthenticate(true));
         sim.command(host(7), new MemberCommand.Leave());
         run(20);
-        assertNobodyWasSuspected();
+        assertNoFaultWasReported();
     }
 
     @Test
@@ -271,7 +304,7 @@ class TlsClusterTest {
         PeerIdentity caller = sendRequestsThatArriveAtOnce(10).identity();
 
         assertThat(caller.notAfterMillis()).as("from a new handshake").isEqualTo(notAfterMillis);
-        assertNobodyWasSuspected();
+        assertNoFaultWasReported();
     }
 
     /** Periodic work finds its connections closed, and all members start it at the same moment. */
@@ -287,6 +320,43 @@ class TlsClusterTest {
         sim.runFor(Duration.ofMillis(300));
 
         assertThat(receivedRequests()).hasSize(2).allMatch(request -> request.identity() != null);
+    }
+
+    /** The request has left the connection's queue for UDP, which loses it. */
+    @Test
+    void aRequestThatBypassesAHandshakeArrivesAlthoughUdpFails() {
+        cluster(3);
+        handshakeMillis = 1_000;
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        sim.network().partition(new Partition.Everywhere(), Partition.Scope.UDP);
+        request(100_000, 30);
+
+        run(30);
+
+        assertThat(receivedRequests()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, MEMBER_GONE", "true, RESTARTED"})
+    void aRequestThatBypassesAHandshakeEndsWithItsCallee(boolean restarts, RpcStatus status) {
+        cluster(3);
+        handshakeMillis = 2_000;
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        datagrams = 0;
+        CommandResult request = request(1_000_000, 60);
+        assertThat(sim.runUntil(() -> datagrams >= 20, Duration.ofSeconds(1))).isTrue();
+        assertThat(receivedRequests()).as("only its start has been sent").isEmpty();
+
+        sim.crash(host(1));
+        if (restarts) {
+            sim.restart(host(1));
+            sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+            join(host(1));
+        }
+        run(30);
+
+        assertThat(((RpcProtocol.Result) request.result()).status()).isEqualTo(status);
+        assertThat(receivedRequests()).isEmpty();
     }
 
     @Test
@@ -318,7 +388,7 @@ class TlsClusterTest {
 
         assertThat(datagrams).as("fewer than one request would take").isLessThan(20_000 / 1_200);
         assertThat(receivedRequests()).map(request -> request.payload().length).isEqualTo(sizes);
-        assertNobodyWasSuspected();
+        assertNoFaultWasReported();
     }
 
     @Test
@@ -335,6 +405,19 @@ class TlsClusterTest {
         assertThat(liveMembers()).containsOnly(3);
     }
 
+    @Test
+    void aMemberThatCannotConnectRenewsThroughThePeersConnections() {
+        cluster(3);
+        ((EgressFirewall) host(0).machine()).isBlocking = true;
+        notAfterMillis--;
+        sim.command(host(0), new TlsCommand.Reauthenticate(false));
+        run(30);
+
+        assertThat(sendRequestsThatArriveAtOnce(1).identity().notAfterMillis()).isEqualTo(notAfterMillis);
+        assertThat(liveMembers()).containsOnly(3);
+        assertNobodyWasSuspected();
+    }
+
     /** Returns the last of them. */
     private RequestReceived sendRequestsThatArriveAtOnce(int seconds) {
         sim.command(host(1), new RpcCommand.SetHandler("echo", true));
@@ -347,8 +430,13 @@ class TlsClusterTest {
     }
 
     private void request(int bytes) {
-        sim.command(
-                host(0), new RpcCommand.Request(host(1).address().host(), "echo", "", new byte[bytes], 1_000_000_000));
+        request(bytes, 1);
+    }
+
+    private CommandResult request(int bytes, int timeoutSeconds) {
+        long timeoutNanos = timeoutSeconds * 1_000_000_000L;
+        return sim.command(
+                host(0), new RpcCommand.Request(host(1).address().host(), "echo", "", new byte[bytes], timeoutNanos));
     }
 
     private List<RequestReceived> receivedRequests() {
@@ -367,6 +455,6 @@ class TlsClusterTest {
         assertThat(handshakes).isZero();
         sendRequestsThatArriveAtOnce(60);
         assertThat(handshakes).isPositive();
-        assertNobodyWasSuspected();
+        assertNoFaultWasReported();
     }
 }
