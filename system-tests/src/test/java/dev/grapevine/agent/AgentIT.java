@@ -736,6 +736,28 @@ class AgentIT {
         assertThat(mistyped.body()).contains("unknown host");
     }
 
+    /** The JSON is that of 0.2.0, and frozen: agents of consecutive releases ask each other for their views. */
+    @Test
+    void viewsAreSentAndReadInTheirReleasedFormat() throws Exception {
+        Agent a = start("a", Map.of());
+        String seed = "127.0.0.1:" + a.node().port();
+        try (Grapevine other = Grapevine.start("other", seed)) {
+            var view = other.rpc().method("grapevine/view", Codec.BYTES, Codec.STRING);
+            view.onRequest(call -> call.respond("{\"x\":\"suspect\",\"y\":\"failed\"}"));
+            try (Grapevine gone = Grapevine.start("gone", seed)) {
+                gone.awaitMembers(3, TIMEOUT);
+                other.awaitMembers(3, TIMEOUT);
+            }
+
+            awaitBody(a, "/v1/views", "[\"other\"],\"suspicions\":{\"x\":\"suspect\",\"y\":\"failed\"}");
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(view.request("a", new byte[0], TIMEOUT)
+                                    .get()
+                                    .value())
+                            .isEqualTo("{\"gone\":\"left\"}"));
+        }
+    }
+
     @Test
     void aReconnectingClientReceivesMissedEvents() throws Exception {
         Agent a = start("a", Map.of());
