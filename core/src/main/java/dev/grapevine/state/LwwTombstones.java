@@ -27,7 +27,7 @@ final class LwwTombstones {
     private final long graceNanos;
     private long allLiveSinceNanos;
     private boolean allLive = true;
-    private int limit = MAX_TOMBSTONES;
+    private boolean isFirst = true; // of the live members
 
     LwwTombstones(ReplicaContext context) {
         this.context = context;
@@ -47,16 +47,19 @@ final class LwwTombstones {
         boolean isOld = context.clock.wallMillis() - deletedMillis > graceNanos / 1_000_000;
         if (isOld) deletedAtNanos.putFirst(key, context.nowNanos - graceNanos + CATCH_UP_NANOS);
         else deletedAtNanos.put(key, context.nowNanos);
-        if (isOld || deletedAtNanos.size() > limit || !context.timers.isSet(ReplicaContext.Timer.EXPIRE_LWW_TOMBSTONES))
-            setTimer();
+        if (isOld || excess() > 0 || !context.timers.isSet(ReplicaContext.Timer.EXPIRE_LWW_TOMBSTONES)) setTimer();
     }
 
     /** A failed member may bring back a write from before a delete. One that is gone for good is not waited for. */
     void onMembersChanged() {
         if (!allLive) allLiveSinceNanos = context.nowNanos;
         allLive = context.members.allLive();
-        limit = MAX_TOMBSTONES + (context.members.isFirstLive(context.nodeStateOrigin.node()) ? 0 : SPARE_TOMBSTONES);
-        if (deletedAtNanos.size() > limit) setTimer();
+        isFirst = context.members.isFirstLive(context.nodeStateOrigin.node());
+        if (excess() > 0) setTimer();
+    }
+
+    private int excess() {
+        return deletedAtNanos.size() - MAX_TOMBSTONES - (isFirst ? 0 : SPARE_TOMBSTONES);
     }
 
     /** Returns whether the grace period since {@code sinceNanos} is over, and no member can still hold unreplicated updates. */
@@ -68,12 +71,17 @@ final class LwwTombstones {
         return Math.max(sinceNanos + graceNanos, allLiveSinceNanos + CATCH_UP_NANOS);
     }
 
-    private void setTimer() {
+    /** Returns when to convert a delete. The same ones are overdue on all members after an outage, so they take turns. */
+    private long conversionNanos(long sinceNanos) {
+        long turnNanos = allLiveSinceNanos + CATCH_UP_NANOS + (isFirst ? 0 : graceNanos - GRACE_NANOS);
+        return Math.max(graceEndNanos(sinceNanos), turnNanos);
+    }
 
+    private void setTimer() {
         long nextRoundNanos = context.nowNanos + context.settings.intervalNanos();
         long dueNanos = Math.max(
-                nextRoundNanos, graceEndNanos(deletedAtNanos.firstEntry().getValue()));
-        int excess = deletedAtNanos.size() - limit;
+                nextRoundNanos, conversionNanos(deletedAtNanos.firstEntry().getValue()));
+        int excess = excess();
         if (excess > 0) dueNanos = excess > BATCH_SIZE ? context.nowNanos + BATCH_PAUSE_NANOS : nextRoundNanos;
         // Never later than it is already, or a steady stream of deletes would postpone it for ever.
         ReplicaContext.Timer timer = ReplicaContext.Timer.EXPIRE_LWW_TOMBSTONES;
@@ -83,9 +91,10 @@ final class LwwTombstones {
     /** Converts the expired deletes to ordinary tombstones. */
     void expire() {
         List<StateKey> expired = new ArrayList<>();
-        int excess = deletedAtNanos.size() - limit;
+        int excess = excess();
         for (Map.Entry<StateKey, Long> entry : deletedAtNanos.entrySet()) {
-            if (!isGraceOver(entry.getValue()) && expired.size() >= excess || expired.size() == BATCH_SIZE) break;
+            boolean isDue = isGraceOver(entry.getValue()) && conversionNanos(entry.getValue()) <= context.nowNanos;
+            if (!isDue && expired.size() >= excess || expired.size() == BATCH_SIZE) break;
             expired.add(entry.getKey());
         }
         for (StateKey key : expired) {

@@ -31,6 +31,32 @@ class PurgeTest {
                 .isEqualTo(40);
     }
 
+    /** If all did, a member's return would be followed by N writes per delete, each replicated to N members. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 6})
+    void oneMemberConvertsTheDeletesThatBecameOverdueInAnOutage(int absent) {
+        StateCluster cluster = new StateCluster(7, StateCluster.settings(SECOND / 5), 1);
+        cluster.checkInvariants = false;
+        cluster.detectionDelayNanos = SECOND / 1_000; // a member that returns tells the others directly
+        int keys = 500;
+        for (int i = 0; i < keys; i++) {
+            StateKey key = StateKey.shared(Namespaces.lwwMap("x"), "k" + i);
+            cluster.submit(3, new StateCommand.Write(key, new byte[1], null, true, 1_000));
+        }
+        cluster.runFor(30 * SECOND);
+        cluster.crash(absent);
+        cluster.runFor(2 * LwwTombstones.GRACE_NANOS);
+        cluster.restartFromDisk(absent);
+
+        cluster.runFor(2 * LwwTombstones.CATCH_UP_NANOS);
+
+        assertThat(sharedUpdates(cluster).stream().reduce(0L, Long::sum))
+                .as("a write, a purge and a conversion each")
+                .isEqualTo(3L * keys);
+        for (StateReplica node : cluster.nodes)
+            assertThat(node.store().entries()).isEmpty();
+    }
+
     private static List<Long> sharedUpdates(StateCluster cluster) {
         return Arrays.stream(cluster.nodes)
                 .map(each -> each.store().visibleVersion(each.sharedOrigin()))
