@@ -81,7 +81,8 @@ final class StabilityTracker {
     }
 
     private void onCollected(int count) {
-        if (count > 0) garbageSinceNanos = context.nowNanos;
+        // Others' rounds do not cover what only this node has, such as the unpruned vectors on its disk.
+        if (count > 0 && collector.pollProgress()) garbageSinceNanos = context.nowNanos;
         if (collector.isSweeping()) context.schedule(ReplicaContext.Timer.SWEEP, context.nowNanos);
     }
 }

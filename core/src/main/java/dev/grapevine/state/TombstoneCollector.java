@@ -2,7 +2,9 @@ package dev.grapevine.state;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -23,6 +25,8 @@ final class TombstoneCollector {
     private final TreeMap<StateKey, Boolean> candidates = new TreeMap<>(); // true for a tombstone
     private final TreeSet<StateKey> overlong = new TreeSet<>(); // the candidates with too many ended origins
     private final ArrayDeque<StateKey> sweep = new ArrayDeque<>(0); // those that the current sweep has yet to visit
+    private Set<StateKey> oldest = new HashSet<>(); // candidates that are older than all others; never iterated
+    private boolean hasOldestShrunk;
     private VersionVector stable = VersionVector.EMPTY;
     private int tombstones; // counted as they change, since every write reads it
 
@@ -43,6 +47,7 @@ final class TombstoneCollector {
     void onChanged(StateKey key, Entry entry) {
         boolean isCandidate = isCollectable(entry);
         Boolean wasTombstone = isCandidate ? candidates.put(key, entry.isTombstone()) : candidates.remove(key);
+        if (wasTombstone != null) hasOldestShrunk |= oldest.remove(key);
         if (Boolean.TRUE.equals(wasTombstone)) tombstones--;
         if (isCandidate && entry.isTombstone()) tombstones++;
         VersionVector vector = entry.context();
@@ -50,6 +55,14 @@ final class TombstoneCollector {
                 && vector.filter(store.logs::hasEnded).size() > MAX_ENDED_ORIGINS
                 && isCandidate) overlong.add(key);
         else if (!overlong.isEmpty()) overlong.remove(key);
+    }
+
+    /** Returns whether any of the oldest candidates has gone since the last call. Newer ones may come and go for ever. */
+    boolean pollProgress() {
+        boolean hasProgressed = hasOldestShrunk || oldest.isEmpty();
+        hasOldestShrunk = false;
+        if (oldest.isEmpty()) oldest = new HashSet<>(candidates.keySet());
+        return hasProgressed;
     }
 
     private boolean isCollectable(Entry entry) {
