@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The initiator merges every entry that only the responder has. Once it has all of them, it adopts the responder's
  * completed versions and drops the entries that the responder had seen and deleted. A node initiates with one peer at a
  * time. An interrupted session is harmless, because entries are only merged.
+ *
+ * <p>A late or duplicate message can make two sessions look like one, as when either side has restarted. So the initiator
+ * adopts versions only from a session that compared the set which it has decoded ({@link Finished#digests}).
  */
 final class FullReconciliation {
     private static final int CHUNK_BYTES = 128 << 10; // the timeout must allow for two of the largest messages
@@ -54,7 +58,8 @@ final class FullReconciliation {
         final Set<StateKey> localOnly = new LinkedHashSet<>();
         final TreeSet<StateKey> changed =
                 new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
-        int exchange;
+        int exchange = -1; // until the differences are known
+        OptionalLong peerDigest = OptionalLong.empty(); // of the peer's ids that the requests rely on
         int receivedCount;
         boolean isPartial; // there was no memory for some entries
         long pulledNanos;
@@ -74,6 +79,7 @@ final class FullReconciliation {
         int creditBytes; // what the peer is ready to take
 
         final Set<StateKey> changed = new TreeSet<>(); // keys that changed before the first request
+        final Set<Long> digests = new LinkedHashSet<>(); // of the ids, whenever a comparison began with them
         RetiredOrigins retired = RetiredOrigins.NONE; // at the first request
         int sentCount;
         long[] missingIds = {}; // ids that the peer listed and this node lacks
@@ -169,6 +175,7 @@ final class FullReconciliation {
         session.exchange = ended.exchange();
         session.localOnly.addAll(keys(ended.localOnly()));
         boolean allOthers = ended.method() == Method.FEW;
+        if (!allOthers) session.peerDigest = OptionalLong.of(ended.remoteDigest());
         long[] requestedIds = allOthers ? ids.toArray() : ended.remoteOnly();
         request(
                 session,
@@ -234,7 +241,9 @@ final class FullReconciliation {
         InitiatorSession session = initiatorSession;
         if (session == null || !session.peer.equals(from) || session.exchange != finished.exchange()) return;
         if (session.receivedCount != finished.sentCount()) return; // a batch was lost with its stream
-        if (session.changed.size() > MAX_CHANGED_KEYS) {
+        if (session.peerDigest.isEmpty())
+            session.peerDigest = Arrays.stream(finished.digests()).findFirst();
+        if (session.changed.size() > MAX_CHANGED_KEYS || !finished.continues(session.peerDigest.orElse(0))) {
             endSession(true);
             return;
         }
@@ -398,7 +407,8 @@ final class FullReconciliation {
                         ages,
                         store.logs.vector(log -> log.startedMillis),
                         session.retired,
-                        store.collectedDeletes.toArray()),
+                        store.collectedDeletes.toArray(),
+                        session.digests.stream().mapToLong(Long::longValue).toArray()),
                 true);
         return true;
     }
@@ -432,6 +442,11 @@ final class FullReconciliation {
     void onMessage(Address from, ReconcileMessage message) {
         store.indexIds();
         perform(reconciler.onMessage(from, message, context.nowNanos));
+        ResponderSession session = responderSessions.get(new SessionKey(from, message.exchange()));
+        if (session != null
+                && session.completed == null
+                && message.beginsComparison()
+                && session.digests.size() < Finished.MAX_DIGESTS) session.digests.add(ids.digest());
     }
 
     long nextDeadlineNanos() {

@@ -5,6 +5,7 @@ import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -192,6 +193,7 @@ public sealed interface StateMessage extends Encodable {
      * @param starts when the processes of its shared origins started, in epoch milliseconds
      * @param retired its history at the first request
      * @param deletes see {@link CollectedDeletes#toArray}
+     * @param digests of the sender's sets of ids that this session has compared, and whose changes it has sent; optional
      */
     record Finished(
             int exchange,
@@ -202,8 +204,16 @@ public sealed interface StateMessage extends Encodable {
             VersionVector ages,
             VersionVector starts,
             RetiredOrigins retired,
-            long[] deletes)
+            long[] deletes,
+            long[] digests)
             implements StateMessage {
+        static final int MAX_DIGESTS = 12; // two requests, each with three attempts that may be duplicated
+
+        /** Returns whether the session began with the set that has this digest. */
+        boolean continues(long digest) {
+            return digests.length == 0 || Arrays.stream(digests).anyMatch(compared -> compared == digest);
+        }
+
         private Finished visitBody(Fields f) {
             return new Finished(
                     f.u8(exchange),
@@ -214,7 +224,8 @@ public sealed interface StateMessage extends Encodable {
                     ages.visitFields(f),
                     starts.visitFields(f),
                     retired.visitFields(f),
-                    CollectedDeletes.visitFields(deletes, f));
+                    CollectedDeletes.visitFields(deletes, f),
+                    f.hasMore(digests.length > 0) ? f.longs(digests, MAX_DIGESTS) : digests);
         }
     }
 
@@ -254,6 +265,7 @@ public sealed interface StateMessage extends Encodable {
                         VersionVector.EMPTY,
                         VersionVector.EMPTY,
                         RetiredOrigins.NONE,
+                        new long[0],
                         new long[0]),
                 new Pull(1, 0, 0, List.of()),
                 new PullEntries(0, 0),

@@ -201,6 +201,7 @@ class ExchangeRulesTest {
                         none,
                         none,
                         RetiredOrigins.NONE,
+                        new long[0],
                         new long[0]));
         node.runFor(INTERVAL);
         node.missTombstones();

@@ -81,7 +81,8 @@ public class StateMessageTest {
                         VersionVector.of(A, 9),
                         VersionVector.of(A, 1L << 40),
                         RetiredOrigins.NONE.with(-3, 4, 1L << 40),
-                        new long[] {-5, 6}),
+                        new long[] {-5, 6},
+                        new long[0]),
                 new StateMessage.TimeReply(1L << 40),
                 new StateMessage.Positioned(
                         new RetiredOrigins.Position(700, 500, 300, 1L << 40), new StateMessage.TimeRequest()),

@@ -18,6 +18,11 @@ public sealed interface ReconcileMessage extends Encodable {
     /** Returns the initiator's exchange number, {@code 0..255}, used to discard responses to earlier exchanges. */
     int exchange();
 
+    /** Returns whether the response may describe the responder's current set, and not an earlier snapshot. */
+    default boolean beginsComparison() {
+        return this instanceof Compare || this instanceof Want want && want.from() == 0;
+    }
+
     /**
      * Starts an exchange with a summary of the initiator's set.
      *

@@ -37,8 +37,17 @@ public final class Reconciler {
          * @param roundTrips number of responses that this node waited for
          * @param remoteOnly ids that this node lacks
          * @param localOnly ids that the peer lacks
+         * @param remoteDigest the {@link IdMap#digest} of the peer's set that the difference implies; meaningless for
+         *     {@link Method#FEW} and {@link Method#NONE}
          */
-        record Ended(Address peer, int exchange, Method method, int roundTrips, long[] remoteOnly, long[] localOnly)
+        record Ended(
+                Address peer,
+                int exchange,
+                Method method,
+                int roundTrips,
+                long[] remoteOnly,
+                long[] localOnly,
+                long remoteDigest)
                 implements Effect {}
     }
 
@@ -70,6 +79,7 @@ public final class Reconciler {
         final Address peer;
         final int number;
         final SetSummary summary;
+        long localDigest; // of the ids that are being compared
         ReconcileMessage request;
         int attempts;
         int roundTrips;
@@ -83,6 +93,7 @@ public final class Reconciler {
             this.peer = peer;
             this.number = number;
             this.summary = summary;
+            localDigest = summary.digest();
             request = summary.toCompareMessage(number);
         }
     }
@@ -169,8 +180,9 @@ public final class Reconciler {
 
     private List<Effect> end(OutgoingExchange exchange, Method method, long[] remoteOnly, long[] localOnly) {
         outgoing = null;
-        return List.of(
-                new Effect.Ended(exchange.peer, exchange.number, method, exchange.roundTrips, remoteOnly, localOnly));
+        long remoteDigest = exchange.localDigest + SetSummary.digest(remoteOnly) - SetSummary.digest(localOnly);
+        return List.of(new Effect.Ended(
+                exchange.peer, exchange.number, method, exchange.roundTrips, remoteOnly, localOnly, remoteDigest));
     }
 
     private List<Effect> onSymbols(OutgoingExchange exchange, CodedSymbols remote, long nowNanos) {
@@ -180,6 +192,7 @@ public final class Reconciler {
         if (exchange.localEncoder == null && received > SetSummary.CACHED_SYMBOLS) {
             if (remote.from > 0) return List.of(); // not requested
             exchange.localEncoder = new RatelessEncoder(ids.toArray());
+            exchange.localDigest = ids.digest();
         }
         RatelessEncoder localEncoder = exchange.localEncoder;
         decoder.add(
@@ -260,8 +273,10 @@ public final class Reconciler {
         if (exchange == null || !exchange.peer.equals(from) || exchange.number != number)
             return List.of(); // stale response
         if (message instanceof Symbols symbols) return onSymbols(exchange, symbols.symbols(), nowNanos);
-        if (message instanceof Listing listing)
+        if (message instanceof Listing listing) {
+            exchange.localDigest = ids.digest();
             return end(exchange, Method.LISTING, ids.remoteOnly(listing.ids()), ids.localOnly(listing.ids()));
+        }
         Method method = switch (((StatusReply) message).status()) {
             case SAME -> Method.SAME;
             case FEW -> Method.FEW;

@@ -55,6 +55,13 @@ final class SetSummary {
         return digest;
     }
 
+    /** Returns the digest of a set. It is a sum, so that of a difference can be added or subtracted. */
+    static long digest(long[] ids) {
+        long sum = 0;
+        for (long id : ids) sum += RatelessEncoder.hash(id);
+        return sum;
+    }
+
     /** Returns the first {@link #CACHED_SYMBOLS} symbols. Do not change them. */
     CodedSymbols symbols() {
         return symbols;
