@@ -109,11 +109,21 @@ final class Chaos {
                 default -> {}
             }
             cluster.runFor(random.nextLong(8 * INTERVAL));
+            checkNothingIsLost(cluster);
         }
         cluster.loss = 0;
         cluster.heal();
         for (int i = 0; i < nodes; i++) if (!cluster.up[i]) cluster.restart(i, new StateStore(spareOrigins));
         cluster.runUntilConverged(300 * StateCluster.SECOND);
+        checkNothingIsLost(cluster);
         return cluster;
+    }
+
+    private static void checkNothingIsLost(StateCluster cluster) {
+        for (StateReplica node : cluster.nodes) {
+            String lost = cluster.history.findLost(node.store());
+            if (!lost.isEmpty())
+                throw new AssertionError(node.nodeStateOrigin() + " at " + cluster.nowNanos + ": " + lost);
+        }
     }
 }

@@ -105,6 +105,17 @@ final class History {
         return false;
     }
 
+    /** Describes a lost write: nothing has overwritten it, and a store that has completed it lacks it. Empty if there is none. */
+    String findLost(StateStore store) {
+        Map<StateKey, Set<Dot>> visible = visible(store);
+        for (Map.Entry<StateKey, Set<Dot>> writes : surviving().entrySet())
+            for (Dot write : writes.getValue())
+                if (store.visibleVersion(write.origin()) >= write.version()
+                        && !visible.getOrDefault(writes.getKey(), Set.of()).contains(write))
+                    return writes.getKey() + " lacks " + write + ": " + store.get(writes.getKey());
+        return "";
+    }
+
     /**
      * Describes a resurrected value: one that a store shows although it has seen its replacement. Empty if there is
      * none.
