@@ -141,9 +141,7 @@ final class FullReconciliation {
 
     /** Starts a session with this peer, unless one is running or the backoff has not elapsed. */
     void start(Address peer) {
-        if (initiatorSession != null
-                || context.nowNanos < notBeforeNanos
-                || outbox.gossipBudget.available(context.nowNanos) <= 0) return;
+        if (initiatorSession != null || context.nowNanos < notBeforeNanos) return;
         initiatorSession = new InitiatorSession(peer);
         store.indexIds();
 

@@ -56,9 +56,12 @@ final class Scuttlebutt {
 
     // ---- summaries: hashes and recent changes ----
 
-    /** Begins an exchange. */
+    /** Begins an exchange, if the budget allows. Its digests and requests do not wait for that, and would crowd out the updates. */
     void begin(Address to) {
-
+        if (outbox.gossipBudget.available(context.nowNanos) <= 0) {
+            rounds.extend(true); // so that a later round makes up for it
+            return;
+        }
         outbox.send(to, new Summary(logs.bucketHashes(1), contentDigest(), versions(rounds.recent())));
     }
 

@@ -70,6 +70,32 @@ class BandwidthLimitTest {
         assertThat(node.sent(Digests.class)).isEmpty();
     }
 
+    /** Until it has run, the member's digests differ from all others, and exchanging them keeps the budget empty. */
+    @Test
+    void aReconciliationStartsWithoutGossipBudget() {
+        useUpGossipBudget();
+        node.missTombstones();
+        assertThat(node.sent(Comparison.class)).hasSize(1);
+    }
+
+    /** Congestion collapse: digests and requests alone would exceed the limit, and leave nothing for the updates. */
+    @Test
+    void aClusterRecoversFromAnOverloadWithinItsLimit() {
+        int limit = 1_024;
+        StateCluster cluster = new StateCluster(30, StateCluster.settings(INTERVAL, limit), 1);
+        cluster.checkInvariants = false;
+        for (int round = 0; round < 200; round++) {
+            for (int i = 0; i < cluster.nodes.length; i++)
+                cluster.put(i, StateKey.shared("m", i + "-" + round % 3), new byte[60]);
+            cluster.runFor(INTERVAL);
+        }
+        long endNanos = 300 * StateCluster.SECOND;
+
+        assertThat(cluster.runUntilConverged(endNanos - cluster.nowNanos)).isPositive();
+        cluster.runUntil(endNanos);
+        assertThat(cluster.bytes).isLessThan(300L * limit * cluster.nodes.length);
+    }
+
     @Test
     void aReconciliationDoesNotStarvePulls() {
         for (int i = 0; i < 100; i++) node.put("k" + i, 1_000);
