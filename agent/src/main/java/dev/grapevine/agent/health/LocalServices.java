@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class LocalServices implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
     private static final int MAX_SERVICES = 10_000;
+    private static final long DISK_RETRY_NANOS = 1_000_000_000; // not every tick: a retry writes the whole file
 
     private final Catalog catalog;
     private final boolean allowScripts;
@@ -38,6 +39,7 @@ public final class LocalServices implements AutoCloseable {
     private boolean isStarted; // guarded by this
     private boolean isClosed; // guarded by this
     private volatile boolean isDiskFailing;
+    private volatile long failedNanos; // of the last write that failed
 
     /**
      * Reads the persisted state, which takes effect with the first {@link #configure}.
@@ -96,9 +98,8 @@ public final class LocalServices implements AutoCloseable {
     /** Adds what was registered over HTTP before a restart, and forgets the rest. */
     private void restore(Collection<Journal.Entry> saved) {
         // All is deleted first; the commit writes what is kept in the same line.
-        journal.append(saved.stream()
-                .map(entry -> new Journal.Entry(entry.key(), null, null, null))
-                .toList());
+        journal.append(
+                saved.stream().map(entry -> Journal.Entry.deleted(entry.key())).toList());
         for (Journal.Entry entry : saved)
             try {
                 if (entry.service() != null && inventory.service(entry.service().serviceId()) == null)
@@ -254,6 +255,7 @@ public final class LocalServices implements AutoCloseable {
             return true;
         } catch (IOException e) {
             if (!isDiskFailing) LOG.warn("cannot persist the services: {}", e.toString());
+            failedNanos = runner.nowNanos();
             isDiskFailing = true;
             return false;
         }
@@ -267,7 +269,7 @@ public final class LocalServices implements AutoCloseable {
             for (HealthCheck check : inventory.checks()) tick(check, nowNanos);
             inventory.commit();
         }
-        if (!isDiskFailing) sync();
+        if (!isDiskFailing || runner.nowNanos() - failedNanos >= DISK_RETRY_NANOS) sync();
     }
 
     private void cancelObsoleteProbes() {

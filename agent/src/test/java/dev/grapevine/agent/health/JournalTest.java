@@ -8,6 +8,7 @@ import dev.grapevine.agent.http.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -69,11 +70,44 @@ class JournalTest {
         Path data = Files.createDirectory(directory.resolve("data"));
         Journal journal = new Journal(data);
         Files.delete(data);
+        Files.createFile(data);
         assertThatIOException().isThrownBy(() -> write(journal, service("a", 1), service("b", 1)));
         assertThatIOException().isThrownBy(journal::sync);
-        Files.createDirectory(data);
+        Files.delete(data);
         journal.sync();
         assertThat(new Journal(data).entries()).containsOnlyKeys("service/a", "service/b");
+    }
+
+    @Test
+    void aDeletedDirectoryIsWrittenAgainWithoutAChange() throws IOException {
+        Journal journal = new Journal(directory);
+        write(journal, service("a", 1));
+        Files.delete(file());
+        Files.delete(directory);
+        journal.sync();
+        assertThat(new Journal(directory).entries()).containsOnlyKeys("service/a");
+    }
+
+    /** A service without its checks would pass. */
+    @Test
+    void aTruncatedSnapshotIsReportedAndLeavesNoServiceWithoutItsChecks() throws IOException {
+        write(new Journal(directory), service("a", 1), service("b", 1), maintenance("a"), maintenance("b"));
+        byte[] bytes = Files.readAllBytes(file());
+        for (int length = 0; length <= bytes.length; length++) {
+            Files.write(file(), Arrays.copyOf(bytes, length));
+            Map<String, Entry> entries = new Journal(directory).entries();
+            for (String id : List.of("a", "b"))
+                if (entries.containsKey("service/" + id))
+                    assertThat(entries).containsKey(maintenance(id).key());
+            assertThat(Files.deleteIfExists(directory.resolve(Journal.DAMAGED)))
+                    .as("reported at %d bytes", length)
+                    .isEqualTo(length < bytes.length);
+        }
+    }
+
+    private static Entry maintenance(String service) {
+        CheckDefinition check = CheckDefinition.maintenance(service, "repair");
+        return Entry.ofCheck(check.id(), check, new HealthCheck(check, Duration.ZERO, 0).save(0, 0));
     }
 
     @Test
@@ -93,7 +127,8 @@ class JournalTest {
                 """;
         Files.writeString(file(), text);
         write(new Journal(directory), service("db", 1));
-        assertThat(Files.readString(file())).startsWith(text);
+        assertThat(Files.readString(file()))
+                .startsWith("[{\"key\":\"snapshot\",\"lines\":3}]\n" + text.replace("]\n[", ","));
     }
 
     @Test
