@@ -69,6 +69,10 @@ public final class Agent implements AutoCloseable, AgentControl {
      * @throws UncheckedIOException if an address or the data directory cannot be used
      */
     public static Agent start(Settings settings, Supplier<Settings> loader) {
+        for (String variable : settings.unknownVariables())
+            LOG.warn(
+                    "ignoring the variable {}, which sets nothing: 'grapevine agent --print-config' lists the settings",
+                    variable);
         InetSocketAddress http = address(settings, "http.address", 8500);
         InetSocketAddress dns = address(settings, "dns.address", 8600);
         String token = settings.getString("http.token");

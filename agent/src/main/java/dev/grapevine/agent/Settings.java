@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,9 +89,15 @@ public final class Settings {
             services = []                # services of this host, with Consul's names for their fields
             """;
 
-    private final Config config;
+    /** Those of the launcher and the CLI, and those that Kubernetes sets for a Service whose name begins like ours. */
+    private static final Pattern OTHER_VARIABLES =
+            Pattern.compile("GRAPEVINE_(OPTS=|TRACE=|\\w*(SERVICE_(HOST|PORT)|PORT_\\d|PORT=\\w+://))");
 
-    private Settings(Config config) {
+    private final Config config;
+    private final List<String> unknownVariables;
+
+    private Settings(Config config, List<String> unknownVariables) {
+        this.unknownVariables = unknownVariables;
         this.config = config;
     }
 
@@ -109,7 +116,8 @@ public final class Settings {
             for (String name : names(fromFile))
                 if (!known.contains(name) && !name.startsWith("tags."))
                     throw new IllegalArgumentException(
-                            fromFile.getValue(name).origin().description() + ": unknown setting '" + name + "'");
+                            fromFile.getValue(name).origin().description() + ": unknown setting '" + name
+                                    + "': 'grapevine agent --print-config' lists all");
             Config merged = ConfigFactory.parseMap(options, "command line")
                     .withFallback(variables(known, environment))
                     .withFallback(fromFile)
@@ -117,7 +125,7 @@ public final class Settings {
                     .resolve();
             for (Map.Entry<String, ConfigValue> entry : defaults.entrySet())
                 checkType(merged, entry.getKey(), entry.getValue().valueType());
-            Settings settings = new Settings(merged);
+            Settings settings = new Settings(merged, unknownVariables(known, environment));
             settings.validate(); // before a start joins, or a reload changes anything
             return settings;
         } catch (ConfigException e) {
@@ -159,10 +167,9 @@ public final class Settings {
     private static Config variables(Set<String> names, Map<String, String> environment) {
         Config config = ConfigFactory.empty();
         for (String name : names) {
-            String variable = "GRAPEVINE_"
-                    + name.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
+            String variable = variableOf(name);
             String value = environment.get(variable);
-            if (value == null || name.equals("tags") || name.equals("services")) continue;
+            if (value == null || !hasVariable(name)) continue;
             Object parsed =
                     Set.of("http.names", "config-dir", "tls.allow", "tls.deny").contains(name)
                             ? List.of(value.split(","))
@@ -171,6 +178,29 @@ public final class Settings {
             config = config.withValue(name, ConfigValueFactory.fromAnyRef(parsed, "variable " + variable));
         }
         return config;
+    }
+
+    private static boolean hasVariable(String name) {
+        return !name.equals("tags") && !name.equals("services");
+    }
+
+    private static String variableOf(String name) {
+        return "GRAPEVINE_" + name.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
+    }
+
+    private static List<String> unknownVariables(Set<String> names, Map<String, String> environment) {
+        Set<String> unknown = new TreeSet<>(environment.keySet());
+        unknown.removeIf(variable -> !variable.startsWith("GRAPEVINE_")
+                || OTHER_VARIABLES
+                        .matcher(variable + "=" + environment.get(variable))
+                        .lookingAt());
+        for (String name : names) if (hasVariable(name)) unknown.remove(variableOf(name));
+        return List.copyOf(unknown);
+    }
+
+    /** Returns the variables that look like settings and are none. They are no error, since an application may use them. */
+    List<String> unknownVariables() {
+        return unknownVariables;
     }
 
     /** Returns a string setting; empty if it is not set. */
