@@ -9,11 +9,16 @@ import dev.grapevine.management.ManagedGroup;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.Paging;
+import dev.grapevine.ring.GroupView;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 
 /** Reports the jobs, locks and rate limiters of all groups, and controls jobs. This node need not be in any group. */
 final class CoordinationReports {
@@ -48,27 +53,36 @@ final class CoordinationReports {
                 request.name(),
                 new Paging(paging.from(), Math.clamp(MAX_ROWS / Math.max(1, node.liveMembers()), 1, paging.limit())));
         PageCollector<Row> page = new PageCollector<>(paging);
-        Map<String, JobInfo> jobs = new TreeMap<>();
+        Map<String, List<JobInfo>> jobs = new TreeMap<>();
         for (CoordinationReport answer : answers.values().values()) {
             page.endBefore(answer.next());
-            for (JobInfo job : answer.jobs()) jobs.merge(position(job), job, CoordinationReports::merge);
+            for (JobInfo job : answer.jobs())
+                jobs.computeIfAbsent(position(job), absent -> new ArrayList<>()).add(job);
             for (Row row : answer.locks()) page.add(position(row), row);
             for (Row row : answer.limiters()) page.add(position(row), row);
         }
-        jobs.forEach(page::add);
+        jobs.forEach((position, copies) -> page.add(position, merge(copies)));
         return toReport(page, answers.errors());
     }
 
-    private static JobInfo merge(JobInfo first, JobInfo second) {
-        JobInfo job = BY_PROGRESS.compare(first, second) >= 0 ? first : second;
+    /** Only the members that have a job know its schedule. In a rollout there are several, and the times of all run. */
+    private static JobInfo merge(List<JobInfo> copies) {
+        JobInfo job = Collections.max(copies, BY_PROGRESS);
+        Map<String, JobInfo> bySchedule = new TreeMap<>();
+        for (JobInfo copy : copies)
+            if (!copy.members().isEmpty()) bySchedule.merge(copy.schedule(), copy, BinaryOperator.maxBy(BY_PROGRESS));
+        if (bySchedule.isEmpty()) return job;
         return new JobInfo(
                 job.group(),
                 job.name(),
-                job.schedule(),
+                String.join("; ", bySchedule.keySet()),
                 job.paused(),
-                Stream.concat(first.members().stream(), second.members().stream())
-                        .toList(),
-                job.nextRun(),
+                copies.stream().flatMap(copy -> copy.members().stream()).toList(),
+                bySchedule.values().stream()
+                        .map(JobInfo::nextRun)
+                        .filter(time -> !time.isEmpty())
+                        .min(Comparator.comparing(Instant::parse))
+                        .orElse(""),
                 job.retries(),
                 job.runs());
     }
@@ -115,35 +129,55 @@ final class CoordinationReports {
 
     WritePlan plan(ManagementRequest.ControlJob request) {
         var answers = ask(CoordinationReport.Part.JOBS, request.group(), request.job(), Paging.FIRST);
-        TreeMap<String, String> memberByGroup = new TreeMap<>();
+        TreeMap<String, List<String>> membersByGroup = new TreeMap<>();
         boolean hasRunner = false;
         for (var answer : answers.values().entrySet())
             for (JobInfo job : answer.getValue().jobs()) {
-                memberByGroup.putIfAbsent(job.group(), answer.getKey());
+                membersByGroup
+                        .computeIfAbsent(job.group(), absent -> new ArrayList<>())
+                        .add(answer.getKey());
                 hasRunner |= !job.members().isEmpty();
             }
-        if (memberByGroup.isEmpty() || request.job().isEmpty())
+        if (membersByGroup.isEmpty() || request.job().isEmpty())
             throw ManagementException.invalid(
                     "no member that responds knows a job '" + request.job() + "': 'grapevine jobs' lists them");
-        if (memberByGroup.size() > 1)
+        if (membersByGroup.size() > 1)
             throw ManagementException.invalid("several groups have a job '" + request.job()
-                    + "': add --group with one of " + PeerClient.list(memberByGroup.keySet()));
+                    + "': add --group with one of " + PeerClient.list(membersByGroup.keySet()));
         var exact = new ManagementRequest.ControlJob(
-                memberByGroup.firstKey(), request.job(), request.action(), request.mode());
+                membersByGroup.firstKey(), request.job(), request.action(), request.mode());
+        String member =
+                availableMember(exact.group(), membersByGroup.firstEntry().getValue());
         return new WritePlan(
                 Meters.tag(exact.action()) + " job " + exact.job() + " of group " + exact.group(),
                 hasRunner || exact.action() != ManagementRequest.JobAction.TRIGGER
                         ? List.of()
                         : List.of("no member has the job now, so it runs whenever one gets it"),
-                audit -> peers.ask(memberByGroup.values(), new PeerRequest.ControlOwnJob(exact, audit))
+                audit -> peers.ask(List.of(member), new PeerRequest.ControlOwnJob(exact, audit))
                         .describeErrors("it may still happen, but was not confirmed by"));
     }
 
+    /** Any other would queue the order, and might carry it out after the operator has been told that it failed. */
+    private String availableMember(String group, List<String> members) {
+        String problem = "none of its members responds";
+        for (var answer :
+                peers.ask(members, new PeerRequest.OwnRings("")).values().entrySet())
+            for (RingReports.Part part : answer.getValue().parts()) {
+                if (!part.view().ring().equals(GroupView.RING_PREFIX + group)) continue;
+                if (part.unavailable().isEmpty()) return answer.getKey();
+                problem = part.unavailable();
+            }
+        throw ManagementException.refused("group " + group + " is not available, so nothing was changed: " + problem);
+    }
+
     void controlHere(ManagementRequest.ControlJob request) {
-        groups(request.group()).stream()
+        boolean isConfirmed = groups(request.group()).stream()
                 .findFirst()
                 .orElseThrow(() -> ManagementException.refused("is not in group " + request.group()))
                 .control(request.job(), request.action())
+                .thenApply(done -> true)
+                .completeOnTimeout(false, PeerClient.TIMEOUT_NANOS, TimeUnit.NANOSECONDS) // as if a peer had asked
                 .join();
+        if (!isConfirmed) throw ManagementException.refused("its group did not respond");
     }
 }

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 
 /** Sends a {@link PeerRequest} to many members, and blocks for their answers. It takes nothing from the application's RPC budget. */
 final class PeerClient {
-    private static final long TIMEOUT_NANOS = 3_000_000_000L;
+    static final long TIMEOUT_NANOS = 3_000_000_000L;
     private static final long LAST_START_NANOS = 4_000_000_000L;
     private static final int MAX_IN_FLIGHT = 256;
     private static final int MAX_LISTED = 10;

@@ -33,6 +33,7 @@ public record CoordinationReport(
     /**
      * A scheduled job.
      *
+     * @param schedule several, separated by semicolons, while its members disagree
      * @param members those that have its code
      * @param nextRun empty for none
      * @param retries when the pending ones are due

@@ -75,15 +75,17 @@ public final class JobTable {
         return JobControl.of(latest(Keys.CONTROL + job));
     }
 
-    /** Returns the records of all jobs by name. One of this member that has none yet gets what it would be. */
+    /** Returns the records of all jobs by name. Those of this member follow its schedule: the last writer's may be gone. */
     public SortedMap<String, JobRecord> records() {
         SortedMap<String, JobRecord> records = new TreeMap<>();
-        jobs.forEach((name, job) -> records.put(name, expected(job)));
+        jobs.forEach((name, job) -> {
+            if (!record(name).schedule().equals(job.policy.schedule())) records.put(name, expected(job));
+        });
         Stream.concat(store.keys(Keys.JOB_RECORD).stream(), registers.keys().stream())
                 .filter(key -> key.startsWith(Keys.JOB_RECORD))
                 .map(Keys::nameOf)
                 .filter(name -> record(name).exists())
-                .forEach(name -> records.put(name, record(name)));
+                .forEach(name -> records.putIfAbsent(name, record(name)));
         return records;
     }
 
