@@ -155,7 +155,10 @@ final class EventLogger {
                                 + " members are unreachable; self-preservation suspends failure declarations");
             case SelfPreservationEnded ended ->
                 write(Level.INFO, "self-preservation ended after " + seconds(ended.durationNanos()));
-            case NameConflict conflict -> write(Level.ERROR, conflict.message());
+            case NameConflict conflict -> {
+                hasLoggedAlone = true; // this is why
+                write(Level.ERROR, conflict.message());
+            }
             case Quarantined quarantined ->
                 write(
                         Level.WARN,

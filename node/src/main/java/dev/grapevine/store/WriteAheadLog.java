@@ -118,13 +118,14 @@ public final class WriteAheadLog implements AutoCloseable {
             Recovery recovery = log.open(recovered);
             if (recovery.isMissing()) LOG.warn("{}: {} is missing; its contents are lost", disk, MapLog.LOG);
             if (recovery.corruptBytes() > 0) {
-                recovered.put(CORRUPTION_MARKER, new byte[0]);
                 LOG.warn(
-                        "{}: skipped {} corrupt bytes in {}; the original file is preserved as {}",
+                        "{}: {} is corrupt or truncated: at least {} bytes are lost, and {} records remain; the original file is preserved as {}",
                         disk,
-                        recovery.corruptBytes(),
                         MapLog.LOG,
+                        recovery.corruptBytes(),
+                        recovered.size(),
                         MapLog.CORRUPT);
+                recovered.put(CORRUPTION_MARKER, new byte[0]);
             }
             if (recovery.tornBytes() > 0)
                 LOG.info(

@@ -89,7 +89,9 @@ public final class RingsCommand extends ManagementCommand {
                 .map(RingMember::name)
                 .toList();
         int lacking = ring.expected() / 2 + 1 - (ring.members().size() - gone.size());
-        if (lacking > 0) page.text("For a majority, start or reconnect " + Numbers.count(lacking, "more member") + ".");
+        if (lacking > 0)
+            page.text("For a majority of all " + ring.expected() + ", start or reconnect "
+                    + Numbers.count(lacking, "more member") + ".");
         if (!gone.isEmpty()) page.text("If these are gone for good: grapevine force-leave " + String.join(" ", gone));
     }
 
