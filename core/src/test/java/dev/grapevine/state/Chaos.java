@@ -13,6 +13,14 @@ import java.util.stream.Stream;
 final class Chaos {
     private static final long INTERVAL = 100_000_000L;
 
+    /** What a run has much of. */
+    enum Mix {
+        LOSS,
+        LOSS_AND_BURSTS,
+        /** Messages often outlive the process that they were meant for. */
+        DUPLICATES_AND_RESTARTS
+    }
+
     private Chaos() {}
 
     /** Makes a random live node write or delete a key, and sometimes await replication. */
@@ -70,10 +78,11 @@ final class Chaos {
 
     /** Runs {@code rounds} rounds with faults, then runs without faults until all nodes converge. */
     static StateCluster run(int nodes, long seed, int rounds) {
-        return run(nodes, seed, rounds, false);
+        return run(nodes, seed, rounds, Mix.LOSS);
     }
 
-    static StateCluster run(int nodes, long seed, int rounds, boolean hasBursts) {
+    static StateCluster run(int nodes, long seed, int rounds, Mix mix) {
+        boolean hasDuplicates = mix == Mix.DUPLICATES_AND_RESTARTS;
         StateSettings settings = StateCluster.settings(INTERVAL, seed % 3 == 0 ? 20_000 : 1 << 20);
         int spareOrigins = (int) (seed % 3); // prune version vectors early, so that it happens often
         StateCluster cluster = new StateCluster(
@@ -82,16 +91,16 @@ final class Chaos {
                 Stream.generate(() -> new StateStore(spareOrigins)).limit(nodes).toList());
         cluster.datagramBytes = 400;
         RandomGenerator random = cluster.random();
-        cluster.loss = random.nextDouble() * 0.5;
-        cluster.duplicates = random.nextDouble() * 0.2;
-        cluster.maxDelayNanos = 1_000_000 + random.nextLong(2 * INTERVAL);
+        cluster.loss = random.nextDouble() * (hasDuplicates ? 0.25 : 0.5);
+        cluster.duplicates = hasDuplicates ? 0.3 + random.nextDouble() * 0.6 : random.nextDouble() * 0.2;
+        cluster.maxDelayNanos = 1_000_000 + random.nextLong((hasDuplicates ? 4 : 2) * INTERVAL);
         for (int i = 0; i < nodes; i++) cluster.skewMillis[i] = random.nextLong(200_000) - 100_000;
         List<Snapshot> disks = new ArrayList<>();
         for (int i = 0; i < nodes; i++) disks.add(Stores.snapshot(new StateStore()));
         for (int round = 0; round < rounds; round++) {
             for (int i = random.nextInt(4); i > 0; i--) write(cluster, 4);
-            if (hasBursts && random.nextInt(3) == 0) burst(cluster);
-            switch (random.nextInt(30)) {
+            if (mix == Mix.LOSS_AND_BURSTS && random.nextInt(3) == 0) burst(cluster);
+            switch (random.nextInt(hasDuplicates ? 12 : 30)) {
                 case 0 -> cluster.partition(0, 1);
                 case 1 -> cluster.partition(0, 0, 1, 2);
                 case 2, 3, 4 -> cluster.heal();

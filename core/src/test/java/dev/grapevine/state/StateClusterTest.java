@@ -487,7 +487,19 @@ class StateClusterTest {
         TestRuns.forEachSeed(
                 10,
                 500,
-                seed -> assertThat(Chaos.run(6, seed, 30, true).isConverged())
+                seed -> assertThat(Chaos.run(6, seed, 30, Chaos.Mix.LOSS_AND_BURSTS)
+                                .isConverged())
+                        .as("converged")
+                        .isTrue());
+    }
+
+    @Test
+    void noWriteIsLostOrResurrectedUnderDuplicatesAndRestarts() {
+        TestRuns.forEachSeed(
+                10,
+                1_000,
+                seed -> assertThat(Chaos.run(5, seed, 60, Chaos.Mix.DUPLICATES_AND_RESTARTS)
+                                .isConverged())
                         .as("converged")
                         .isTrue());
     }
