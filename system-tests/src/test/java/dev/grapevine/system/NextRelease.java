@@ -82,7 +82,7 @@ final class NextRelease {
                 "case Diagnosis message ->",
                 "case SyncMessage.New message -> Added.print(\"found sync-message\"); $0");
 
-        edit("coordination/engine/Message", "new Unknown()", "$0, new New()");
+        edit("coordination/engine/Frame", "new Message.Unknown());", "new Message.Unknown(), new Message.New());");
         edit(
                 "coordination/engine/Message",
                 "record Sync()",
