@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Arbiter;
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.SeedProvider.Context;
 import dev.grapevine.core.Address;
 import dev.grapevine.seeds.JdbcArbiter;
@@ -183,7 +184,9 @@ class PostgresIT {
             assertThatThrownBy(() -> late.initialSync(Duration.ofSeconds(3)).join())
                     .hasMessageContaining("JDBC table");
             nodes.get(1).initialSync().join();
-            assertThat(other.health().reasons()).isEmpty();
+            await().untilAsserted(() -> assertThat(other.health().reasons())
+                    .extracting(NodeHealth.Reason::kind)
+                    .containsExactly(NodeHealth.Kind.SEEDS_FAILING));
             nodes.get(1).kill();
         } finally {
             server.start();
