@@ -39,6 +39,7 @@ module dev.grapevine.core {
             dev.grapevine.sim;
     exports dev.grapevine.protocol to
             dev.grapevine,
+            dev.grapevine.coordination,
             dev.grapevine.testkit,
             dev.grapevine.sim;
     exports dev.grapevine.query to

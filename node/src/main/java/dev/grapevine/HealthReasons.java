@@ -42,8 +42,8 @@ final class HealthReasons {
                 : of(Kind.NOT_JOINED, "no seed has responded: " + providerProblems);
     }
 
-    static Reason noColdStart(String blocker) {
-        return of(Kind.NOT_JOINED, "a cluster is running already, but " + blocker);
+    static Reason noColdStart(String waitReason) {
+        return of(Kind.NOT_JOINED, "a cluster is running already, but " + waitReason);
     }
 
     static Reason nameConflict(Member holder) {

@@ -187,8 +187,8 @@ final class MachineHealth {
     }
 
     private @Nullable Reason disconnected(Membership membership) {
-        String blocker = membership.coldStartBlocker();
-        if (!blocker.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(blocker);
+        String waitReason = membership.coldStartWaitReason();
+        if (!waitReason.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(waitReason);
         if (membership.isQuarantined()) return HealthReasons.QUARANTINED;
         if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
         if (membership.isJoining()) return HealthReasons.NOT_JOINED;

@@ -40,7 +40,9 @@ final class SeedPoller {
     private static final int MAX_CALLS = 4; // including those that ignore their interrupt
     private static final int MEMBERS_PER_INTERVAL =
             40; // where polls renew a registration, a crash shows only after several
-    private static final int SMALL_CLUSTER = 10;
+    // Early polls come this many times sooner, which more members than this achieve between them. The value is a
+    // choice.
+    private static final int EARLY_POLLS_PER_INTERVAL = 10;
     private static final int MAX_INTERVALS = 30;
 
     private final SeedProvider provider;
@@ -96,9 +98,10 @@ final class SeedPoller {
         if (last == null
                 || last.coverage() == SeedProvider.Coverage.SAMPLE
                 || !isCurrent
-                || host.liveMembers() > SMALL_CLUSTER) return;
+                || host.liveMembers() > EARLY_POLLS_PER_INTERVAL) return;
         isPollDue = true;
-        if (pause != null) pause.completeOnTimeout(null, intervalNanos / SMALL_CLUSTER, TimeUnit.NANOSECONDS);
+        if (pause != null)
+            pause.completeOnTimeout(null, intervalNanos / EARLY_POLLS_PER_INTERVAL, TimeUnit.NANOSECONDS);
     }
 
     /** Describes what is wrong with the latest poll; null if nothing is. */
@@ -222,7 +225,7 @@ final class SeedPoller {
     }
 
     private synchronized long nextPauseNanos() {
-        long nanos = isPollDue ? intervalNanos / SMALL_CLUSTER : intervalNanos;
+        long nanos = isPollDue ? intervalNanos / EARLY_POLLS_PER_INTERVAL : intervalNanos;
         if (host.liveMembers() <= 1) nanos = Backoff.delay(FIRST_PAUSE_NANOS, polls++ / 2, nanos);
         // Jitter spreads the polls of nodes that start together. It comes from the name, so that simulations repeat.
         return nanos - nanos / 1024 * (nodeName.hashCode() * 0x9E3779B9 >>> 24);

@@ -157,15 +157,15 @@ final class ServiceCodec {
 
     /** Encodes the checks of a node, in the format of a service without other fields. */
     static String formatChecks(List<Check> checks) {
-        Service carrier = Service.named("node");
-        for (Check check : checks) carrier = carrier.with(check);
-        return format(carrier);
+        Service asService = Service.named("node");
+        for (Check check : checks) asService = asService.with(check);
+        return format(asService);
     }
 
     /** Parses what {@link #formatChecks} returns; empty if it is malformed. */
     static List<Check> parseChecks(String text) {
-        Service carrier = parse("node", text);
-        return carrier == null ? List.of() : carrier.checks();
+        Service asService = parse("node", text);
+        return asService == null ? List.of() : asService.checks();
     }
 
     private static String decode(String text) {

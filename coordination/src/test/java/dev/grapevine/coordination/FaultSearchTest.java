@@ -50,7 +50,7 @@ class FaultSearchTest {
     }
 
     @GrapevineTest(nodes = 24, seeds = 1)
-    void alsoInAGroupWithRelays(SimulatedCluster cluster) {
+    void alsoInAGroupWithATree(SimulatedCluster cluster) {
         search(cluster);
     }
 

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** A group that is large enough for relays and standbys. */
+/** A group that is large enough for a tree and standbys. */
 class LargeGroupTest {
     private static final int MEMBERS = 40;
 
@@ -119,7 +119,7 @@ class LargeGroupTest {
                 node -> Coordination.open(node, "shop", RingOptions.exclusive(3).withLeaseTime(ofSeconds(60))));
         cluster.runFor(ofSeconds(75));
         Lease lease = groups.on(cluster.node(7)).lock("l").acquire(ofSeconds(1)).join();
-        for (int silent : List.of(11, 12, 13)) { // of three neighbors, at least one is a relay
+        for (int silent : List.of(11, 12, 13)) { // of three neighbors, at least one has children
             cluster.pause(silent);
             assertThatThrownBy(lease.reserve(ofSeconds(60))::join)
                     .cause()
@@ -147,7 +147,7 @@ class LargeGroupTest {
         group(cluster, 7).lock("held").acquire(ofSeconds(1)).join();
         cluster.pause(7);
         cluster.node(8).setTags(Map.of("weight", "0", "zone", "other")); // begins an epoch
-        // If the slow member relays the commit, the others learn of it only from their next renewal, a second later.
+        // If the slow member forwards the commit, the others learn of it only from their next renewal, a second later.
         cluster.runFor(ofSeconds(2));
 
         own.close();

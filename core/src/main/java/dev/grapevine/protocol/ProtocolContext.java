@@ -55,7 +55,7 @@ public interface ProtocolContext {
     }
 
     /** Returns why this node will not assume a cold start however long it waits; empty if it will. */
-    default String coldStartBlocker() {
+    default String coldStartWaitReason() {
         return "";
     }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The tree along which a member reaches others in O(log N) hops. It needs no upkeep: whoever is responsible for some members
  * divides them into a few branches, and makes one member of each responsible for the rest of it.
  *
- * <p>Only a member of a zone divides that zone. So the tree enters each zone once, at its <em>relay</em>. Relays are chosen by
+ * <p>Only a member of a zone divides that zone. So the tree enters each zone once, at its <em>gateway</em>. Gateways are chosen by
  * rendezvous hashing with a salt, so that different roots use different ones. Members without a zone form one zone.
  *
  * @param <T> how the caller refers to a member
@@ -55,7 +55,7 @@ public record SpanningTree<T>(Function<T, String> nameOf, ToIntFunction<T> zoneO
         List<List<T>> branches = new ArrayList<>();
         for (List<List<T>> group : split(List.copyOf(zones.values()))) {
             List<T> entered = group.getFirst();
-            Collections.rotate(entered, -relayIndex(entered));
+            Collections.rotate(entered, -gatewayIndex(entered));
             List<T> branch = new ArrayList<>();
             group.forEach(branch::addAll);
             branches.add(branch);
@@ -82,17 +82,17 @@ public record SpanningTree<T>(Function<T, String> nameOf, ToIntFunction<T> zoneO
         return new Links<>(null, List.of());
     }
 
-    /** Returns which member of a zone is its relay. */
-    public int relayIndex(List<T> zone) {
-        int relay = 0;
+    /** Returns which member of a zone is its gateway. */
+    public int gatewayIndex(List<T> zone) {
+        int gateway = 0;
         long highest = Long.MIN_VALUE;
         for (int i = 0; i < zone.size(); i++) {
             long score = Hash.mix(Hash.mix(salt) + nameOf.apply(zone.get(i)).hashCode());
             if (score <= highest) continue;
             highest = score;
-            relay = i;
+            gateway = i;
         }
-        return relay;
+        return gateway;
     }
 
     /** Returns how far apart two zones are on a ring of 32-bit hashes. */

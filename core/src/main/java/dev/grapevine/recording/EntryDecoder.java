@@ -52,7 +52,7 @@ public final class EntryDecoder {
      * @throws RecordingException if the segment is corrupt; the message gives the offset
      * @throws MissingKeyException if a command needs a key that was not given
      */
-    public @Nullable Entry next() {
+    public @Nullable RecordingEntry next() {
         int remaining = segment.limit() - offset;
         if (remaining < EntryEncoder.FRAME_BYTES) return torn(remaining);
         int frame = segment.getInt(offset);
@@ -64,7 +64,7 @@ public final class EntryDecoder {
         crc.reset();
         crc.update(segment.slice(body, length));
         if ((int) crc.getValue() != segment.getInt(offset + 4)) throw corrupt("record", offset);
-        Entry entry;
+        RecordingEntry entry;
         try {
             entry = entry(segment.slice(body, length));
         } catch (MalformedPacketException | IllegalArgumentException | ArithmeticException e) {
@@ -105,11 +105,11 @@ public final class EntryDecoder {
      * @throws RecordingException if they do not fit this type in this version of the program
      * @throws MissingKeyException if they need a key that was not given
      */
-    public static <T extends Record> T settings(Entry.Header header, Class<T> type, KeyFinder keys) {
+    public static <T extends Record> T settings(RecordingEntry.Header header, Class<T> type, KeyFinder keys) {
         return new ValueReader(keys).read(ByteBuffer.wrap(header.settings()), type);
     }
 
-    private @Nullable Entry torn(int remaining) {
+    private @Nullable RecordingEntry torn(int remaining) {
         tornBytes = remaining;
         return null;
     }
@@ -123,19 +123,19 @@ public final class EntryDecoder {
         return new RecordingException(location + " is corrupt: checksum mismatch in the " + part + " at byte " + at);
     }
 
-    private Entry entry(ByteBuffer from) {
+    private RecordingEntry entry(ByteBuffer from) {
         int kind = Wire.u8(from);
-        Entry entry = switch (kind) {
-            case EntryEncoder.HEADER -> Entry.Header.PROTOTYPE.visitFields(Fields.reader(from));
-            case EntryEncoder.GAP -> new Entry.Gap(Wire.varint(from));
-            case EntryEncoder.END -> new Entry.End(Wire.varint(from));
+        RecordingEntry entry = switch (kind) {
+            case EntryEncoder.HEADER -> RecordingEntry.Header.PROTOTYPE.visitFields(Fields.reader(from));
+            case EntryEncoder.GAP -> new RecordingEntry.Gap(Wire.varint(from));
+            case EntryEncoder.END -> new RecordingEntry.End(Wire.varint(from));
             default -> {
                 long nowNanos = Wire.varint(from);
                 Input input = input(kind, from);
                 InputResult result = result(from);
                 eventBytes = from.slice(); // decoded only on demand
                 from.position(from.limit());
-                yield new Entry.Handled(nowNanos, input, result);
+                yield new RecordingEntry.Handled(nowNanos, input, result);
             }
         };
         if (from.hasRemaining()) throw new RecordingException("trailing bytes in record");

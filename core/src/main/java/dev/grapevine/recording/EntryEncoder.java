@@ -63,7 +63,7 @@ public final class EntryEncoder {
     }
 
     /** Returns the record that follows {@link #MAGIC} in every segment. Like all results it is valid until the next call. */
-    public ByteBuffer header(Entry.Header header) {
+    public ByteBuffer header(RecordingEntry.Header header) {
         begin(HEADER);
         header.visitFields(out);
         return framed();

@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
@@ -16,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch grows with every change, and is the fencing token of the slots acquired under this configuration
  * @param firstEpoch of the cold start or recovery that this configuration descends from
- * @param votersEpoch in which {@code voters} or {@code seats} last changed
- * @param seats the number of voters that the ring should have; a lease takes a majority of it
- * @param lastLeaver the last member that gave up a seat; empty for none. Its name breaks a tie in a {@link Recovery}
+ * @param votersEpoch in which {@code voters} or {@code targetVoters} last changed
+ * @param targetVoters the number of voters that the ring should have; a lease takes a majority of it
+ * @param lastLeaver the last member that gave up its vote; empty for none. Its name breaks a tie in a {@link QuorumRecovery}
  * @param entries the members that may hold a lease, sorted by name
  * @param rivals the processes without an entry that the arbiter would still allow a {@link Takeover}, or {@link #ANYONE}
  */
@@ -26,7 +27,7 @@ record Configuration(
         long epoch,
         long firstEpoch,
         long votersEpoch,
-        int seats,
+        int targetVoters,
         List<Process> voters,
         String lastLeaver,
         List<Entry> entries,
@@ -39,7 +40,7 @@ record Configuration(
     static final List<Long> ANYONE = List.of(0L);
 
     /** Every voter renews its lease with every other, so their number is limited. */
-    static final int MAX_SEATS = 25;
+    static final int MAX_VOTERS = 25;
 
     static final int MAX_ENTRIES = Character.MAX_VALUE - 1;
 
@@ -63,7 +64,7 @@ record Configuration(
      * @param released the last epoch for which it has released the slots of others
      */
     record Entry(Process process, int weight, Attributes attributes, long since, long released)
-            implements RelayTree.Peer {
+            implements MemberTree.Peer {
         static final Comparator<Entry> BY_NAME = Comparator.comparing(Entry::name);
         private static final Entry PROTOTYPE = new Entry(Process.PROTOTYPE, 0, Attributes.PROTOTYPE, 0, 0);
 
@@ -105,8 +106,8 @@ record Configuration(
     }
 
     /** Returns the number of voters for a ring of this expected size. */
-    static int seatsFor(int expected) {
-        return Math.min(expected, MAX_SEATS);
+    static int targetVotersFor(int expected) {
+        return Math.min(expected, MAX_VOTERS);
     }
 
     /** Returns whether all of these have an arbiter, so that it replaces the majority of the expected members. */
@@ -134,11 +135,11 @@ record Configuration(
 
     /** Returns how many voters make a lease. It is never less than {@link #paxosQuorum}. */
     int leaseQuorum() {
-        return majority(seats);
+        return majority(targetVoters);
     }
 
     /** Returns the index of this process among the voters; -1 if it is none. */
-    int seatOf(long id) {
+    int voterIndex(long id) {
         for (int i = 0; i < voters.size(); i++) if (voters.get(i).id() == id) return i;
         return -1;
     }
@@ -156,7 +157,8 @@ record Configuration(
     }
 
     Configuration with(List<Process> otherVoters, List<Entry> otherEntries) {
-        return new Configuration(epoch, firstEpoch, votersEpoch, seats, otherVoters, lastLeaver, otherEntries, rivals);
+        return new Configuration(
+                epoch, firstEpoch, votersEpoch, targetVoters, otherVoters, lastLeaver, otherEntries, rivals);
     }
 
     /** Returns a hash that also tells apart the configurations of two recoveries that drew the same epoch. */
@@ -166,10 +168,10 @@ record Configuration(
         return hash;
     }
 
-    /** Returns the tree of the entries without a seat. The voters are its root. */
-    RelayTree nonVoters() {
-        return new RelayTree(
-                entries.stream().filter(entry -> seatOf(entry.id()) < 0).toList(), firstEpoch);
+    /** Returns the tree of the entries that do not vote. The voters are its root. */
+    MemberTree nonVoters() {
+        return new MemberTree(
+                entries.stream().filter(entry -> voterIndex(entry.id()) < 0).toList(), firstEpoch);
     }
 
     /** Returns the epoch that all entries must have released for the hand-off to be complete. */
@@ -184,8 +186,8 @@ record Configuration(
                 visitedEpoch,
                 visitedEpoch - f.varint(epoch - firstEpoch, 0, visitedEpoch),
                 visitedEpoch - f.varint(epoch - votersEpoch, 0, visitedEpoch),
-                f.u8(seats, 1, MAX_SEATS),
-                f.list(voters, MAX_SEATS, 10, Process.PROTOTYPE),
+                f.u8(targetVoters, 1, MAX_VOTERS),
+                f.list(voters, MAX_VOTERS, 10, Process.PROTOTYPE),
                 f.string(lastLeaver, 0, Member.MAX_NAME_BYTES),
                 f.list(
                         entries,
@@ -201,6 +203,6 @@ record Configuration(
     boolean isValid() {
         for (int i = 1; i < entries.size(); i++)
             if (Entry.BY_NAME.compare(entries.get(i - 1), entries.get(i)) >= 0) return false;
-        return voters.size() <= seats && entries.size() <= MAX_ENTRIES;
+        return voters.size() <= targetVoters && entries.size() <= MAX_ENTRIES;
     }
 }

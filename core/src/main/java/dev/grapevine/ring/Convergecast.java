@@ -21,7 +21,7 @@ final class Convergecast {
     private static final SpanningTree<RingMembers.Live> TREE =
             new SpanningTree<>(RingMembers.Live::member, SpanningTree.FANOUT, 0);
     // So that a lost report is repeated before claims take over.
-    private static final long RETRY_NANOS = PeerCoordination.SETTLE_NANOS / 2;
+    private static final long RETRY_NANOS = ClaimOwnership.SETTLE_NANOS / 2;
 
     private final Map<String, Ready> reports = new HashMap<>(); // the last of each child; the order does not matter
     private RingMembers members = RingMembers.NONE;
@@ -32,7 +32,7 @@ final class Convergecast {
 
     /** Returns how long a round may take in a ring of this size. */
     static long patienceNanos(int members) {
-        return PeerCoordination.SETTLE_NANOS + members * PeerCoordination.RETRY_NANOS_PER_MEMBER;
+        return ClaimOwnership.SETTLE_NANOS + members * ClaimOwnership.RETRY_NANOS_PER_MEMBER;
     }
 
     /** Returns the result for the members of the last {@link #advance}; null if there is none yet. */

@@ -21,7 +21,7 @@ final class FlapDamping {
     /**
      * Returns whether this node should own nothing for now.
      *
-     * @param flaps see {@link Coordination#flaps}
+     * @param flaps see {@link OwnershipStrategy#flaps}
      */
     boolean isSuppressed(int flaps, RingMembers members, RingContext context) {
         long now = context.nowNanos();

@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.protocol.MemberTree;
 import java.util.List;
 
 /**
@@ -10,7 +11,7 @@ import java.util.List;
  * @param tree of the members
  * @param session identifies this node's lease for as long as that has had no gap; 0 without a lease
  */
-public record GroupView(long epoch, List<String> members, RelayTree tree, OwnerTable owners, long session) {
+public record GroupView(long epoch, List<String> members, MemberTree tree, OwnerTable owners, long session) {
     /** What the name of a group's ring begins with. */
     public static final String RING_PREFIX = "grapevine/group/";
 
@@ -18,7 +19,7 @@ public record GroupView(long epoch, List<String> members, RelayTree tree, OwnerT
     public static final int EPOCH_STEP = 1 << 9;
 
     /** The view of a node that knows no configuration. */
-    public static final GroupView NONE = new GroupView(0, List.of(), RelayTree.EMPTY, OwnerTable.EMPTY, 0);
+    public static final GroupView NONE = new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, 0);
 
     /** Returns this view after the lease has ended. */
     public GroupView withoutSession() {

@@ -1,9 +1,10 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.Configuration.Entry;
-import dev.grapevine.ring.Coordination.Goal;
 import dev.grapevine.ring.Handoff.Progress;
 import dev.grapevine.ring.OwnerTable.Participant;
+import dev.grapevine.ring.OwnershipStrategy.Goal;
 import dev.grapevine.ring.RingMessage.Releasing;
 import dev.grapevine.ring.RingMessage.Report;
 import java.util.ArrayList;
@@ -15,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /** Derives this node's slots from the configuration and its lease, and reports what its entry should become. */
 final class LeaseHolder {
     /** After its lease has ended, a node retries for this long before it gives up its entry. */
-    private static final long GRACE_NANOS = 2 * Lease.RETRY_NANOS;
+    private static final long GRACE_NANOS = 2 * MemberLease.RETRY_NANOS;
 
     private final Holdings holdings;
-    private final Lease lease;
+    private final MemberLease lease;
     private final Map<Long, Slots> releasing = new HashMap<>(); // by process
     private Configuration configuration = Configuration.NONE;
     private @Nullable Entry entry;
@@ -31,17 +32,17 @@ final class LeaseHolder {
     private boolean needsUpdate;
 
     /** The weight that this node holds slots for. The voters may act on a lower one, so it never rises in an epoch. */
-    private int weight = Coordination.ABSENT;
+    private int weight = OwnershipStrategy.ABSENT;
 
     private long grantedUntilNanos; // by enough voters to keep the entry
     private long resignNanos = Long.MAX_VALUE;
     private boolean isResigning;
     private List<String> members = List.of(); // this and the next are derived once a group asks
-    private RelayTree tree = RelayTree.EMPTY;
+    private MemberTree tree = MemberTree.EMPTY;
     private long session;
     private long lastSession;
 
-    LeaseHolder(Holdings holdings, Lease lease) {
+    LeaseHolder(Holdings holdings, MemberLease lease) {
         this.holdings = holdings;
         this.lease = lease;
     }
@@ -61,8 +62,8 @@ final class LeaseHolder {
         releasing.keySet().removeIf(other -> next.entry(other) == null);
         configuration = next;
         members = List.of();
-        tree = RelayTree.EMPTY;
-        weight = entry == null ? Coordination.ABSENT : entry.weight();
+        tree = MemberTree.EMPTY;
+        weight = entry == null ? OwnershipStrategy.ABSENT : entry.weight();
         lastSince = next.lastSince();
         isSettled = next.entries().stream().allMatch(other -> other.released() >= lastSince);
         if (isSettled) releasing.clear();
@@ -124,9 +125,9 @@ final class LeaseHolder {
         resignNanos =
                 entry == null || now < grantedUntilNanos ? Long.MAX_VALUE : Math.min(resignNanos, now + GRACE_NANOS);
         if (now >= resignNanos) isResigning = true;
-        int limit = isResigning ? Coordination.ABSENT : Math.min(weight, goal.weight());
+        int limit = isResigning ? OwnershipStrategy.ABSENT : Math.min(weight, goal.weight());
         boolean leased = entry != null && !isResigning && !context.hasPassed(lease.until());
-        if (!leased || limit == Coordination.ABSENT) session = 0;
+        if (!leased || limit == OwnershipStrategy.ABSENT) session = 0;
         else if (session == 0) session = ++lastSession;
         if (needsUpdate || limit != weight || leased != isLeased) {
             needsUpdate = false;
@@ -169,10 +170,10 @@ final class LeaseHolder {
     Report report(Goal goal, Attributes attributes, boolean isLeaving, RingContext context) {
         if (entry == null) {
             // Slots would be without an owner if they went to a node that cannot get a lease.
-            boolean joins = goal.weight() != Coordination.ABSENT && lease.reachesQuorum(context.nowNanos());
+            boolean joins = goal.weight() != OwnershipStrategy.ABSENT && lease.reachesQuorum(context.nowNanos());
             return new Report(
                     joins ? context.selfName() : "",
-                    joins ? goal.weight() : Coordination.ABSENT,
+                    joins ? goal.weight() : OwnershipStrategy.ABSENT,
                     attributes,
                     false,
                     isLeaving,
@@ -180,7 +181,12 @@ final class LeaseHolder {
         }
         if (isResigning)
             return new Report(
-                    "", Coordination.ABSENT, attributes, false, isLeaving, goal.weight() != Coordination.ABSENT);
+                    "",
+                    OwnershipStrategy.ABSENT,
+                    attributes,
+                    false,
+                    isLeaving,
+                    goal.weight() != OwnershipStrategy.ABSENT);
         if (!holdings.isReleased()) return new Report("", entry.weight(), attributes, false, false, false);
         return new Report(
                 "",
@@ -193,7 +199,7 @@ final class LeaseHolder {
 
     /** Returns whether the voters must act on this report, so that it should not wait for the next renewal. */
     boolean asksForChange(Report report) {
-        if (entry == null) return report.weight() != Coordination.ABSENT || report.isLeaving();
+        if (entry == null) return report.weight() != OwnershipStrategy.ABSENT || report.isLeaving();
         return !keepsEntry(report) || report.isReleased();
     }
 
@@ -228,7 +234,7 @@ final class LeaseHolder {
     GroupView groupView() {
         if (entry != null && members.isEmpty()) {
             members = configuration.entries().stream().map(Entry::name).toList();
-            tree = new RelayTree(configuration.entries(), ~configuration.firstEpoch());
+            tree = new MemberTree(configuration.entries(), ~configuration.firstEpoch());
         }
         return new GroupView(configuration.epoch(), members, tree, table, session);
     }

@@ -34,7 +34,7 @@ public record LeaseTime(int millis) {
 
     /** Returns after what silence a process has missed a renewal. */
     long overdueNanos() {
-        return renewNanos() + Lease.RETRY_NANOS;
+        return renewNanos() + MemberLease.RETRY_NANOS;
     }
 
     /** Returns for how long a voter counts as reachable. That survives one lost renewal. */

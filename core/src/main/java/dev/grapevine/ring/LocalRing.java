@@ -7,14 +7,14 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.MemberSnapshot;
-import dev.grapevine.ring.Coordination.Goal;
+import dev.grapevine.ring.OwnershipStrategy.Goal;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A ring that this node has opened: follows the member list, runs the {@link Coordination} and publishes its outcome. */
+/** A ring that this node has opened: follows the member list, runs the {@link OwnershipStrategy} and publishes its outcome. */
 final class LocalRing {
     /** Reading takes O(N) time, so a burst of changes is read at once. A choice between CPU time and delay. */
     private static final long READ_NANOS_PER_MEMBER = 250_000;
@@ -23,14 +23,14 @@ final class LocalRing {
     private final Holdings holdings = new Holdings();
     private final FlapDamping damping = new FlapDamping();
     private final RingSettings settings;
-    private final Coordination coordination;
+    private final OwnershipStrategy ownership;
     private RingMembers members = RingMembers.NONE;
     private String warning = "";
     private MemberSnapshot listed = MemberSnapshot.EMPTY; // what members was read from
     private boolean membersChanged = true;
     private long readNanos;
     private @Nullable Member self; // the record that the goal was derived from
-    private Goal goal = new Goal(Coordination.ABSENT, 0);
+    private Goal goal = new Goal(OwnershipStrategy.ABSENT, 0);
     private boolean isLeaving;
     private boolean isSuppressed;
     private boolean isDraining;
@@ -41,9 +41,9 @@ final class LocalRing {
     LocalRing(String name, RingSettings settings, RingContext context) {
         this.name = name;
         this.settings = settings;
-        coordination = settings.expected() > 0
-                ? new LeaseCoordination(settings, holdings, context)
-                : new PeerCoordination(holdings);
+        ownership = settings.expected() > 0
+                ? new LeaseOwnership(settings, holdings, context)
+                : new ClaimOwnership(holdings);
     }
 
     String name() {
@@ -51,7 +51,7 @@ final class LocalRing {
     }
 
     RingView view() {
-        return coordination.view(name);
+        return ownership.view(name);
     }
 
     void leave() {
@@ -69,7 +69,7 @@ final class LocalRing {
     }
 
     boolean hasLeft() {
-        return isLeaving && coordination.hasWithdrawn() && holdings.isReleased();
+        return isLeaving && ownership.hasWithdrawn() && holdings.isReleased();
     }
 
     void onReleased(long revocation) {
@@ -83,15 +83,15 @@ final class LocalRing {
                 || change.kind() != MembershipEvent.Kind.SUSPECTED
                 || before == null
                 || before.incarnation() != change.member().incarnation();
-        coordination.onMemberChanged(change);
+        ownership.onMemberChanged(change);
     }
 
     void onArbiterResult(RingCommand.ArbiterResult result, long nowNanos) {
-        coordination.onArbiterResult(result, nowNanos);
+        ownership.onArbiterResult(result, nowNanos);
     }
 
     boolean onForceLeave(String member) {
-        return coordination.onForceLeave(member);
+        return ownership.onForceLeave(member);
     }
 
     /** Notes that this node's own record is about to change. */
@@ -101,29 +101,29 @@ final class LocalRing {
     }
 
     void onMessage(Address from, RingMessage.Body message, RingContext context) {
-        coordination.onMessage(from, message, context);
+        ownership.onMessage(from, message, context);
     }
 
     @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
     void advance(RingContext context, Consumer<Event> events) {
         boolean wasSuppressed = isSuppressed;
-        isSuppressed = damping.isSuppressed(coordination.flaps(), members, context);
+        isSuppressed = damping.isSuppressed(ownership.flaps(), members, context);
         if (self != context.node().self() || isSuppressed != wasSuppressed) {
             self = context.node().self();
             boolean takesPart = !isLeaving && settings.includes(self);
             int weight = isSuppressed || isDraining ? 0 : RingMembers.weight(self);
-            goal = new Goal(takesPart ? weight : Coordination.ABSENT, settings.expected());
+            goal = new Goal(takesPart ? weight : OwnershipStrategy.ABSENT, settings.expected());
             onAnnouncement();
         }
         if (context.nowNanos() >= nextReadNanos()) read(context);
-        coordination.advance(goal, members, context);
+        ownership.advance(goal, members, context);
         if (isGroup())
             publishGroup(events); // first, so that a renewal never seems to continue a session that has ended
         publish(events);
     }
 
     private void publishGroup(Consumer<Event> events) {
-        GroupView view = coordination.groupView();
+        GroupView view = ownership.groupView();
         if (!view.equals(publishedGroup)) events.accept(new RingEvent.GroupChanged(name, view));
         publishedGroup = view;
     }
@@ -162,14 +162,14 @@ final class LocalRing {
     private void publish(Consumer<Event> events) {
         RingEvent.Changed state = new RingEvent.Changed(
                 name,
-                coordination.owners(),
+                ownership.owners(),
                 holdings.owned(),
                 holdings.revocation(),
-                coordination.isStable(),
-                hasLeft() ? "this node has left" : coordination.unavailableReason(),
-                warning.isEmpty() ? coordination.warning() : warning,
-                coordination.arbiterError());
-        Deadline until = hasLeft() ? Deadline.PAST : coordination.validUntil();
+                ownership.isStable(),
+                hasLeft() ? "this node has left" : ownership.unavailableReason(),
+                warning.isEmpty() ? ownership.warning() : warning,
+                ownership.arbiterError());
+        Deadline until = hasLeft() ? Deadline.PAST : ownership.validUntil();
         // Other threads read between the two events, so a renewal must never seem to cover slots that were revoked.
         boolean isRevocation = published != null && published.revocation() != state.revocation();
         if (isRevocation) events.accept(state);
@@ -182,11 +182,11 @@ final class LocalRing {
     /** Returns the entry for this node's member record; null if it does not take part. */
     @Nullable
     OpenRing announcement(long id) {
-        int weight = coordination.announcedWeight();
-        return weight == Coordination.ABSENT ? null : new OpenRing(id, settings.expected(), weight);
+        int weight = ownership.announcedWeight();
+        return weight == OwnershipStrategy.ABSENT ? null : new OpenRing(id, settings.expected(), weight);
     }
 
     long nextDeadlineNanos() {
-        return Math.min(coordination.nextDeadlineNanos(), nextReadNanos());
+        return Math.min(ownership.nextDeadlineNanos(), nextReadNanos());
     }
 }

@@ -80,33 +80,41 @@ final class Planner {
         Map<String, Entry> byName = new TreeMap<>();
         for (Entry entry : current.entries()) {
             Report report = reports.get(entry.id());
-            if (expired.contains(entry.id()) || report != null && report.weight() == Coordination.ABSENT) continue;
+            if (expired.contains(entry.id()) || report != null && report.weight() == OwnershipStrategy.ABSENT) continue;
             Entry next = report == null ? entry : updated(entry, report);
             boolean hasReleased = entry.released() < lastSince && released.contains(entry.id());
             byName.put(entry.name(), hasReleased ? next.withReleased(current.epoch()) : next);
         }
         joiners.forEach(byName::putIfAbsent); // a restarted member waits until the lease of its old process has ended
         List<Entry> entries = List.copyOf(byName.values());
-        int seats = current.seats();
+        int targetVoters = current.targetVoters();
         List<Process> voters = current.voters();
         if (current.voters().stream().anyMatch(this::isLeaving)
                 || entries.stream().noneMatch(entry -> overdue.contains(entry.id()))) {
-            if (!entries.isEmpty()) seats = seatsFor(entries);
-            voters = voters(seats, byName, overdue, reachable);
+            if (!entries.isEmpty()) targetVoters = targetVotersFor(entries);
+            voters = voters(targetVoters, byName, overdue, reachable);
         }
-        boolean same = seats == current.seats() && Set.copyOf(voters).equals(Set.copyOf(current.voters()));
+        boolean same =
+                targetVoters == current.targetVoters() && Set.copyOf(voters).equals(Set.copyOf(current.voters()));
         return same
                 ? new Configuration(
                         epoch,
                         current.firstEpoch(),
                         current.votersEpoch(),
-                        seats,
+                        targetVoters,
                         current.voters(),
                         current.lastLeaver(),
                         entries,
                         rivals(entries))
                 : new Configuration(
-                        epoch, current.firstEpoch(), epoch, seats, voters, lastLeaver(), entries, rivals(entries));
+                        epoch,
+                        current.firstEpoch(),
+                        epoch,
+                        targetVoters,
+                        voters,
+                        lastLeaver(),
+                        entries,
+                        rivals(entries));
     }
 
     /** A member that loses its entry against its will may be taking over, until the arbiter knows or the member is back. */
@@ -118,7 +126,8 @@ final class Planner {
         Set<Long> rivals = new TreeSet<>(isRecorded ? List.of() : current.rivals());
         for (Entry entry : current.entries()) {
             Report report = reports.get(entry.id());
-            if (report == null || report.weight() != Coordination.ABSENT || report.isCutOff()) rivals.add(entry.id());
+            if (report == null || report.weight() != OwnershipStrategy.ABSENT || report.isCutOff())
+                rivals.add(entry.id());
         }
         for (Entry entry : entries) rivals.remove(entry.id());
         return rivals.size() > Configuration.MAX_ENTRIES ? Configuration.ANYONE : List.copyOf(rivals);
@@ -146,40 +155,42 @@ final class Planner {
                 entry.released());
     }
 
-    /** An absent voter keeps its seat until another member can take it. */
-    private List<Process> voters(int seats, Map<String, Entry> entries, Set<Long> overdue, Set<Long> reachable) {
-        List<Entry> seated = new ArrayList<>();
+    /** An absent voter stays one until another member can replace it. */
+    private List<Process> voters(int targetVoters, Map<String, Entry> entries, Set<Long> overdue, Set<Long> reachable) {
+        List<Entry> incumbents = new ArrayList<>();
         List<Process> absent = new ArrayList<>();
         boolean anyLeaves = false;
         for (Process voter : current.voters()) {
             Entry entry = entries.get(voter.name());
-            if (entry != null && entry.id() == voter.id()) seated.add(entry);
+            if (entry != null && entry.id() == voter.id()) incumbents.add(entry);
             else if (isLeaving(voter)) anyLeaves = true;
             else if (entry == null) absent.add(voter);
         }
         List<Entry> spares = entries.values().stream()
-                .filter(entry -> current.seatOf(entry.id()) < 0 && !overdue.contains(entry.id()))
+                .filter(entry -> current.voterIndex(entry.id()) < 0 && !overdue.contains(entry.id()))
                 .toList();
-        List<Process> voters = new ArrayList<>(processes(VoterPlacement.choose(seats, seated, spares)));
-        for (Process voter : absent) if (voters.size() < seats && reachable.contains(voter.id())) voters.add(voter);
+        List<Process> voters = new ArrayList<>(processes(VoterPlacement.choose(targetVoters, incumbents, spares)));
+        for (Process voter : absent)
+            if (voters.size() < targetVoters && reachable.contains(voter.id())) voters.add(voter);
         // A leave must not turn the voters that respond into a minority.
-        int limit = anyLeaves ? Math.min(seats, 2 * voters.size() - 1) : seats;
+        int limit = anyLeaves ? Math.min(targetVoters, 2 * voters.size() - 1) : targetVoters;
         for (Process voter : absent) if (voters.size() < limit && !voters.contains(voter)) voters.add(voter);
         return voters;
     }
 
     /** Returns the first configuration after a cold start or a recovery. */
     static Configuration first(long epoch, List<Entry> entries) {
-        List<Process> voters = processes(VoterPlacement.choose(seatsFor(entries), List.of(), entries));
-        return new Configuration(epoch, epoch, epoch, seatsFor(entries), voters, "", entries, Configuration.ANYONE);
+        List<Process> voters = processes(VoterPlacement.choose(targetVotersFor(entries), List.of(), entries));
+        return new Configuration(
+                epoch, epoch, epoch, targetVotersFor(entries), voters, "", entries, Configuration.ANYONE);
     }
 
-    private static int seatsFor(List<Entry> entries) {
+    private static int targetVotersFor(List<Entry> entries) {
         int expected = entries.stream()
                 .mapToInt(entry -> entry.attributes().expected())
                 .max()
                 .orElseThrow();
-        return Configuration.seatsFor(
+        return Configuration.targetVotersFor(
                 Configuration.haveArbiter(entries) ? Math.min(expected, entries.size()) : expected);
     }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Paxos proposer of one voter, for the successor of one configuration. There is no leader to elect: every voter
- * proposes when it sees the need, after a delay that grows with the number of reachable voters seated before it.
+ * proposes when it sees the need, after a delay that grows with the number of reachable voters listed before it.
  */
 final class Proposer {
     private static final long MS = 1_000_000;
@@ -34,13 +34,13 @@ final class Proposer {
     // A choice: above the timers' jitter, and a fifth of the guarantee leave-handoff.
     private static final long STAGGER_NANOS = 100 * MS;
     // Time for another proposer to retry each phase once; grows while they duel.
-    private static final long YIELD_NANOS = 2 * Lease.RETRY_NANOS;
+    private static final long YIELD_NANOS = 2 * MemberLease.RETRY_NANOS;
     private static final int MAX_YIELD_FACTOR = 4;
 
     private final Configuration current;
-    private final int seat;
+    private final int index;
     private final Voter voter;
-    private final Lease lease;
+    private final MemberLease lease;
     private final Planner planner;
     private long checkNanos; // when to look for a reason to propose
     private long dueNanos = Long.MAX_VALUE; // when to propose, or to resend during an attempt
@@ -54,9 +54,9 @@ final class Proposer {
     private final Set<Long> accepts = new HashSet<>();
     private @Nullable Proposal proposal; // null in phase 1
 
-    Proposer(Configuration current, int seat, Voter voter, Lease lease, int epochStep) {
+    Proposer(Configuration current, int index, Voter voter, MemberLease lease, int epochStep) {
         this.current = current;
-        this.seat = seat;
+        this.index = index;
         this.voter = voter;
         this.lease = lease;
         planner = new Planner(current, epochStep);
@@ -65,11 +65,11 @@ final class Proposer {
     void onRenew(Renew renew, RingContext context) {
         Report report = renew.report();
         boolean isNew = false;
-        if (voter.hasEntry(renew.process()) || current.seatOf(renew.process()) >= 0)
+        if (voter.hasEntry(renew.process()) || current.voterIndex(renew.process()) >= 0)
             isNew = planner.onReport(renew.process(), report);
         // Only known members can join, which also bounds the memory.
         if (!voter.hasEntry(renew.process())
-                && report.weight() != Coordination.ABSENT
+                && report.weight() != OwnershipStrategy.ABSENT
                 && context.node().member(report.joinAs()) != null) isNew |= planner.onJoin(renew.process(), report);
         if (isNew) checkNanos = Math.min(checkNanos, context.nowNanos() + batchNanos());
     }
@@ -129,7 +129,7 @@ final class Proposer {
     }
 
     private boolean isFor(long responseBallot, long responder) {
-        return ballot != 0 && responseBallot == ballot && current.seatOf(responder) >= 0;
+        return ballot != 0 && responseBallot == ballot && current.voterIndex(responder) >= 0;
     }
 
     /** Returns whether a reachable voter's promise is missing that could tip the balance for an eviction. */
@@ -159,7 +159,7 @@ final class Proposer {
         long now = context.nowNanos();
         if (now >= checkNanos) check(context);
         if (now < dueNanos) return;
-        if (!lease.reachesQuorum(now)) stop(now + Lease.RETRY_NANOS); // it would only disturb those who do
+        if (!lease.reachesQuorum(now)) stop(now + MemberLease.RETRY_NANOS); // it would only disturb those who do
         else if (ballot == 0) prepare(needsNoPreVote(context) ? nextBallot() : Prepare.PRE_VOTE, context);
         else if (proposal == null && promises.size() >= current.paxosQuorum()) propose(context);
         else send(context);
@@ -172,7 +172,7 @@ final class Proposer {
         if (dueNanos != Long.MAX_VALUE) return;
         if (expiry > now && !voter.isUndecided() && !planner.differs(plan(Set.of(), Set.of(), context))) return;
         int ahead = 0;
-        for (int i = 0; i < seat; i++) if (lease.isReachable(i, now)) ahead++;
+        for (int i = 0; i < index; i++) if (lease.isReachable(i, now)) ahead++;
         dueNanos = Math.max(now, notBeforeNanos) + ahead * (STAGGER_NANOS + lease.roundTripNanos());
     }
 
@@ -188,9 +188,9 @@ final class Proposer {
 
     private long nextBallot() {
         // The remainder makes ballots of different voters distinct.
-        highestBallot = (Math.max(highestBallot, voter.promisedBallot()) / Configuration.MAX_SEATS + 1)
-                        * Configuration.MAX_SEATS
-                + seat;
+        highestBallot = (Math.max(highestBallot, voter.promisedBallot()) / Configuration.MAX_VOTERS + 1)
+                        * Configuration.MAX_VOTERS
+                + index;
         return highestBallot;
     }
 
@@ -214,7 +214,7 @@ final class Proposer {
             Configuration next = plan(expired, reportedBy(current.paxosQuorum(), Promise::overdue), context);
             if (!planner.differs(next) && !voter.isUndecided()) {
                 stop(context.nowNanos());
-                checkNanos = context.nowNanos() + Lease.RETRY_NANOS;
+                checkNanos = context.nowNanos() + MemberLease.RETRY_NANOS;
                 return;
             }
             proposal = new Proposal(ConfigurationDelta.between(current, next), List.copyOf(expired));
@@ -224,7 +224,7 @@ final class Proposer {
     }
 
     private void send(RingContext context) {
-        dueNanos = context.nowNanos() + Lease.RETRY_NANOS;
+        dueNanos = context.nowNanos() + MemberLease.RETRY_NANOS;
         RingMessage.Body message =
                 proposal == null ? new Prepare(current.epoch(), ballot) : new Accept(current.epoch(), ballot, proposal);
         Set<Long> responded = proposal == null ? promises.keySet() : accepts;

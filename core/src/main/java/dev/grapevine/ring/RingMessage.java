@@ -98,7 +98,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * What a member wants its entry to be. It is valid for one epoch only.
      *
      * @param joinAs the member's name if it asks for a new entry; otherwise empty
-     * @param weight {@link Coordination#ABSENT} for no entry
+     * @param weight {@link OwnershipStrategy#ABSENT} for no entry
      * @param isReleased whether it has released all slots that this epoch gives to others
      * @param isLeaving whether it also gives up its vote
      * @param isCutOff whether it gives up its entry only because it gets no lease
@@ -157,11 +157,11 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     }
 
     /**
-     * Asks for the leases of members that want nothing changed; see {@link RenewalRelay}.
+     * Asks for the leases of members that want nothing changed; see {@link RenewalBatcher}.
      * @param fingerprint of the configuration, without which positions mean nothing
      * @param members their positions among the {@link Configuration#nonVoters}
      * @param released those that report {@link Report#isReleased}
-     * @param echoes by seat, the oldest of their {@link Renew#echo}s; empty without an arbiter
+     * @param echoes by voter, the oldest of their {@link Renew#echo}s; empty without an arbiter
      */
     record BatchRenew(long epoch, long fingerprint, int round, BitSet members, BitSet released, List<Integer> echoes)
             implements Body {
@@ -173,34 +173,34 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                     f.i32(round),
                     f.runs(members, Configuration.MAX_ENTRIES),
                     f.runs(released, Configuration.MAX_ENTRIES),
-                    bySeat(echoes, f));
+                    byVoter(echoes, f));
         }
     }
 
     /**
-     * The response to {@link BatchRenew}, from a voter or a relay.
+     * The response to {@link BatchRenew}, from a voter or a parent.
      *
-     * @param seats a bit for each voter that has granted all of the leases
+     * @param grantedBy a bit for each voter that has granted all of the leases
      * @param maxMillis the least {@link Renewal#maxMillis} of those voters
-     * @param nonces by seat, the last {@link Renewal#nonce} that the sender knows; empty without an arbiter
-     * @param nextMillis the time until the relay renews again; 0 from a voter
+     * @param nonces by voter, the last {@link Renewal#nonce} that the sender knows; empty without an arbiter
+     * @param nextMillis the time until the parent renews again; 0 from a voter
      */
-    record BatchRenewal(long epoch, int round, int seats, int maxMillis, List<Integer> nonces, int nextMillis)
+    record BatchRenewal(long epoch, int round, int grantedBy, int maxMillis, List<Integer> nonces, int nextMillis)
             implements Body {
         @Override
         public BatchRenewal visitFields(Fields f) {
             return new BatchRenewal(
                     counter(epoch, f),
                     f.i32(round),
-                    f.varint(seats, 0, (1 << Configuration.MAX_SEATS) - 1),
+                    f.varint(grantedBy, 0, (1 << Configuration.MAX_VOTERS) - 1),
                     f.varint(maxMillis, 0, Integer.MAX_VALUE),
-                    bySeat(nonces, f),
+                    byVoter(nonces, f),
                     f.varint(nextMillis, 0, LeaseTime.MAX_MILLIS));
         }
     }
 
-    private static List<Integer> bySeat(List<Integer> nonces, Fields f) {
-        return f.list(nonces, Configuration.MAX_SEATS, Integer.BYTES, 0, (nonce, fields) -> fields.i32(nonce));
+    private static List<Integer> byVoter(List<Integer> nonces, Fields f) {
+        return f.list(nonces, Configuration.MAX_VOTERS, Integer.BYTES, 0, (nonce, fields) -> fields.i32(nonce));
     }
 
     /** A member that is slow to release tells newer ones which slots it is still busy with, as of this epoch. */

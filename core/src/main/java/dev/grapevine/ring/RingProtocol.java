@@ -43,7 +43,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
     }
 
     /** Returns why this node's member list cannot be trusted to be that of the cluster; empty if it can. */
-    static String membershipBlocker(ProtocolContext node) {
+    static String membershipWaitReason(ProtocolContext node) {
         if (node.hasNameConflict()) return "another node has this node's name";
         return node.isJoining() && !node.isColdStart() ? "this node has not joined the cluster yet" : "";
     }
@@ -242,7 +242,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
 
         @Override
         public boolean ensurePersisted(long token) {
-            if (!hasDisk || token <= persistedToken + Recovery.EPOCH_MARGIN / 2) return true;
+            if (!hasDisk || token <= persistedToken + QuorumRecovery.EPOCH_MARGIN / 2) return true;
             if (node.nowNanos() >= persistAgainNanos) {
                 persistAgainNanos = node.nowNanos() + LeaseTime.DEFAULT.renewNanos();
                 effects.add(new Effect.Publish<>(new RingEvent.PersistToken(token)));

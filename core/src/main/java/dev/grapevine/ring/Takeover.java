@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arbiter's part in a {@link Recovery}. Members without a quorum challenge the record. Voters that still have one
+ * The arbiter's part in a {@link QuorumRecovery}. Members without a quorum challenge the record. Voters that still have one
  * clear the challenge. If it stays for longer than their {@link TermLease}, one compare-and-set starts a new term.
  */
 final class Takeover {
@@ -47,7 +47,7 @@ final class Takeover {
     }
 
     /** Returns why the challenge has not succeeded; empty if it has. */
-    String blocker(long nowNanos) {
+    String waitReason(long nowNanos) {
         if (!arbiter.error().isEmpty()) return "no quorum, and " + arbiter.error();
         if (record().isChallenged()
                 && nowNanos - arbiter.firstSeenNanos()
@@ -61,7 +61,7 @@ final class Takeover {
      * Returns why these members may not take over; empty if they may. The ring may be running without the arbiter,
      * unless it misses one of them, or fewer than two processes are unaccounted for.
      */
-    String blocker(Map<String, PollReply> replies, RingContext context) {
+    String waitReason(Map<String, PollReply> replies, RingContext context) {
         if (replies.values().stream().anyMatch(reply -> reply.hadEntry() && reply.epoch() >= record().epoch()))
             return "";
         if (record().term() != 0 && record().voters().isEmpty()) return "";

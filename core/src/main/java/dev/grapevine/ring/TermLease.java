@@ -73,7 +73,7 @@ final class TermLease {
         return epochs > 0
                 && (!configuration.rivals().isEmpty()
                         || record.epoch() < configuration.votersEpoch()
-                        || epochs > Recovery.EPOCH_MARGIN / 2);
+                        || epochs > QuorumRecovery.EPOCH_MARGIN / 2);
     }
 
     /** The record's time may shrink once all term leases have ended that were based on it. */

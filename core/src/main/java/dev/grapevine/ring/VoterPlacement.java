@@ -17,18 +17,18 @@ final class VoterPlacement {
     private VoterPlacement() {}
 
     /**
-     * Returns up to {@code seats} voters. Those that are seated stay unless another spreads better, and only one moves
+     * Returns up to {@code targetVoters} voters. The incumbents stay unless another spreads better, and only one moves
      * at a time.
      */
-    static List<Entry> choose(int seats, List<Entry> seated, List<Entry> spares) {
-        List<Entry> voters = new ArrayList<>(seated);
+    static List<Entry> choose(int targetVoters, List<Entry> incumbents, List<Entry> spares) {
+        List<Entry> voters = new ArrayList<>(incumbents);
         List<Entry> candidates = new ArrayList<>(spares);
-        while (voters.size() > seats) voters.remove(Collections.max(voters, preference(voters)));
-        while (voters.size() < seats && !candidates.isEmpty()) {
+        while (voters.size() > targetVoters) voters.remove(Collections.max(voters, preference(voters)));
+        while (voters.size() < targetVoters && !candidates.isEmpty()) {
             voters.add(Collections.min(candidates, preference(voters)));
             candidates.remove(voters.getLast());
         }
-        return voters.equals(seated) && !candidates.isEmpty()
+        return voters.equals(incumbents) && !candidates.isEmpty()
                 ? improved(voters, onePerPlace(candidates, voters))
                 : voters;
     }
@@ -69,7 +69,7 @@ final class VoterPlacement {
         int cost = 0;
         for (Entry voter : voters) {
             if (voter.id() == entry.id()) continue;
-            if (voter.attributes().zone() == entry.attributes().zone()) cost += Configuration.MAX_SEATS;
+            if (voter.attributes().zone() == entry.attributes().zone()) cost += Configuration.MAX_VOTERS;
             if (voter.attributes().sharesHostWith(entry.attributes())) cost++;
         }
         return cost;

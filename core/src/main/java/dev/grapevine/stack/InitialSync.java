@@ -391,8 +391,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     }
 
     private TimedOut describe(Wait wait, ProtocolContext context) {
-        if (!wait.hasInSyncTarget() && !context.coldStartBlocker().isEmpty())
-            return new TimedOut("a cluster is running already, but " + context.coldStartBlocker(), List.of());
+        if (!wait.hasInSyncTarget() && !context.coldStartWaitReason().isEmpty())
+            return new TimedOut("a cluster is running already, but " + context.coldStartWaitReason(), List.of());
         if (context.isJoining()) return new TimedOut("no seed has responded yet", List.of());
         List<String> withData = new ArrayList<>();
         List<String> silent = new ArrayList<>();

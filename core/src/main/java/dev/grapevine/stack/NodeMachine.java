@@ -34,7 +34,7 @@ import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.Membership;
 import dev.grapevine.swim.Message;
-import dev.grapevine.swim.Route;
+import dev.grapevine.swim.ReturnAddress;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.transport.PathStatus;
@@ -384,7 +384,7 @@ public final class NodeMachine implements Machine {
                 case Message.Join join when !from.isValidated() -> {} // the source address may be spoofed
                 case Message message ->
                     toMembership(new Membership.Input.Received(
-                            new Route(from.replyTo(), from.exchange(), from.isTcp()), message));
+                            new ReturnAddress(from.replyTo(), from.exchange(), from.isTcp()), message));
                 case Diagnosis message -> diagnoses.onMessage(message, from, context.epochMillis());
                 case Inspection.Request request -> {
                     if (from.exchange() != 0)
@@ -474,7 +474,7 @@ public final class NodeMachine implements Machine {
 
     private void perform(Membership.Effect effect) {
         switch (effect) {
-            case Membership.Effect.Send(Route to, Message message) -> send(to, message);
+            case Membership.Effect.Send(ReturnAddress to, Message message) -> send(to, message);
             case Membership.Effect.Gossip(Address to, int packets) -> {
                 for (int i = 0; i < packets && membership.queue().size() > 0; i++) transport.sendPiggybacked(to);
             }
@@ -510,7 +510,7 @@ public final class NodeMachine implements Machine {
                 || settings.transport().dialsTls();
     }
 
-    private void send(Route to, Message message) {
+    private void send(ReturnAddress to, Message message) {
         if (to.stream() != 0) {
             transport.reply(to.stream(), typed(message));
         } else if (message instanceof Message.Join) {
@@ -623,8 +623,8 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
-        public String coldStartBlocker() {
-            return membership.coldStartBlocker();
+        public String coldStartWaitReason() {
+            return membership.coldStartWaitReason();
         }
 
         @Override

@@ -230,7 +230,7 @@ final class ProtocolDispatcher {
                 TreeBroadcast.Broadcast.class,
                 body -> TreeBroadcast.Packet.decode(body, this::decodeBroadcast),
                 new TreeBroadcast(
-                        2 * stateSettings.gossipBytesPerSecond(), // a relay sends several copies
+                        2 * stateSettings.gossipBytesPerSecond(), // a parent sends several copies
                         settings.transport().acceptsPlaintext(settings.keys() != null)));
         sync = new Runner<>("initial_sync", 47, SyncMessage.class, SyncCommand.class, SyncMessage::decode, initialSync);
         staleness = new Runner<>(
@@ -344,9 +344,9 @@ final class ProtocolDispatcher {
         if (runner == null) throw new IllegalArgumentException("unknown protocol: " + number);
         runner.onMessage(from, message, node);
         if (message instanceof DrainMessage) tick(topics, node); // which may have adopted something
-        if (message instanceof TreeBroadcast.Message relayed
-                && relayed.message() instanceof TreeBroadcast.Received inner
-                && inner.known() != null) onMessage(relayed.number(), relayed.origin(), inner.known(), node);
+        if (message instanceof TreeBroadcast.Message broadcast
+                && broadcast.message() instanceof TreeBroadcast.Received inner
+                && inner.known() != null) onMessage(broadcast.number(), broadcast.origin(), inner.known(), node);
     }
 
     /** Passes a command to its protocol. Returns false if there is none. */

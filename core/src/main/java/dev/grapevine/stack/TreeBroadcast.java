@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Broadcasts small messages of other protocols to all members; see {@link Protocol.Effect.Broadcast}. They travel down a
  * {@link SpanningTree} over a ring of address hashes, and each tells its receiver which {@link Subtree} to cover. Only the hop into
- * another zone is acked, and repeated through another relay, so a message may be lost or arrive twice.
+ * another zone is acked, and repeated through another gateway, so a message may be lost or arrive twice.
  *
  * <p>In a plaintext cluster anyone can forge a broadcast, which costs one packet per member. So a plaintext node
  * forwards only for known members, and every node rate-limits forwarding.
@@ -35,7 +35,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
     private static final int MAX_ATTEMPTS = 3;
     private static final long SECOND_NANOS = 1_000_000_000L;
     private static final int ACK = 0; // in place of a protocol number
-    private static final int FOR_RELAY = 0x80; // added to the protocol number
+    private static final int FOR_GATEWAY = 0x80; // added to the protocol number
 
     /** Broadcasts a message of the protocol {@code number}. Never completes. */
     record Broadcast(int number, Encodable message) {}
@@ -45,11 +45,11 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
         static Packet decode(ByteBuffer from, BiFunction<Integer, ByteBuffer, Encodable> decoder) {
             Fields f = Fields.reader(from);
             int first = f.u8(0);
-            if (first == ACK) return new Ack(f.varint(0, 1, RelayAcks.MAX_ID));
-            int number = first & ~FOR_RELAY;
+            if (first == ACK) return new Ack(f.varint(0, 1, GatewayAcks.MAX_ID));
+            int number = first & ~FOR_GATEWAY;
             f.check(number != NUMBER);
             long zones = first == number ? 0 : f.varint(0, 0, Subtree.WHOLE.zones());
-            int id = first == number ? 0 : f.varint(0, 0, RelayAcks.MAX_ID);
+            int id = first == number ? 0 : f.varint(0, 0, GatewayAcks.MAX_ID);
             f.check(first == number || zones != 0 || id != 0);
             Subtree subtree = new Subtree(zones, f.i64(0));
             Address origin = Wire.address(from);
@@ -72,11 +72,11 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
 
         @Override
         public Message visitFields(Fields f) {
-            boolean isForRelay = subtree.zones() != 0 || id != 0;
-            f.u8(isForRelay ? number | FOR_RELAY : number);
-            if (isForRelay) {
+            boolean isForGateway = subtree.zones() != 0 || id != 0;
+            f.u8(isForGateway ? number | FOR_GATEWAY : number);
+            if (isForGateway) {
                 f.varint(subtree.zones(), 0, Subtree.WHOLE.zones());
-                f.varint(id, 0, RelayAcks.MAX_ID);
+                f.varint(id, 0, GatewayAcks.MAX_ID);
             }
             f.i64(subtree.length());
             f.address(origin);
@@ -99,23 +99,23 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
         }
     }
 
-    /** A relay has forwarded a message. */
+    /** A gateway has forwarded a message. */
     record Ack(int id) implements Packet {
         @Override
         public Ack visitFields(Fields f) {
             f.u8(ACK);
-            f.varint(id, 1, RelayAcks.MAX_ID);
+            f.varint(id, 1, GatewayAcks.MAX_ID);
             return this;
         }
     }
 
-    private final RelayAcks acks = new RelayAcks();
+    private final GatewayAcks acks = new GatewayAcks();
     private final Map<Address, List<Packet>> outbox = new LinkedHashMap<>(); // messages to one peer share packets
     private final SortedList<Member> ring =
             new SortedList<>(Comparator.comparingLong((Member member) -> position(member.address()))
                     .thenComparing(Member::name));
 
-    private long relayTimeouts; // each makes this node choose other relays
+    private long gatewayTimeouts; // each makes this node choose other gateways
 
     private MemberSnapshot snapshot = MemberSnapshot.EMPTY; // whose live peers are on the ring
     private final long bytesPerSecond;
@@ -147,7 +147,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
             case Input.Received(Address from, Ack(int id)) -> acks.onAck(id, context.nowNanos());
             case Input.RttMeasured(Member member, long nanos) -> acks.onRoundTrip(member, nanos);
             case Input.Tick() -> {
-                for (RelayAcks.Pending lost; (lost = acks.pollOverdue(context.nowNanos())) != null; )
+                for (GatewayAcks.Pending lost; (lost = acks.pollOverdue(context.nowNanos())) != null; )
                     retry(lost, context);
                 outbox.forEach((to, packets) -> {
                     for (Packet packet : packets) effects.add(new Effect.Send<>(to, packet));
@@ -205,7 +205,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
     }
 
     private SpanningTree<Member> tree(Message message) {
-        return new SpanningTree<>(member -> member, SpanningTree.FANOUT, position(message.origin()) + relayTimeouts);
+        return new SpanningTree<>(member -> member, SpanningTree.FANOUT, position(message.origin()) + gatewayTimeouts);
     }
 
     /** Sends a message to this node's children, and returns their number. */
@@ -225,28 +225,28 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
         for (Subtree.Branch<Member> branch : branches) {
             Message part = message.with(branch.subtree(), 0);
             if (!branch.isLeaf() && !branch.child().zone().equals(self.zone()))
-                sendToRelay(branch.child(), part, 1, context);
+                sendToGateway(branch.child(), part, 1, context);
             else send(branch.child().address(), part, context);
         }
         return branches.size();
     }
 
-    private void sendToRelay(Member relay, Message message, int attempt, ProtocolContext context) {
-        int id = acks.add(new RelayAcks.Pending(relay, message, attempt, context.nowNanos()));
-        send(relay.address(), message.with(message.subtree(), id), context);
+    private void sendToGateway(Member gateway, Message message, int attempt, ProtocolContext context) {
+        int id = acks.add(new GatewayAcks.Pending(gateway, message, attempt, context.nowNanos()));
+        send(gateway.address(), message.with(message.subtree(), id), context);
     }
 
-    private void retry(RelayAcks.Pending lost, ProtocolContext context) {
+    private void retry(GatewayAcks.Pending lost, ProtocolContext context) {
         if (lost.attempt() == MAX_ATTEMPTS) return;
-        relayTimeouts++;
-        Member silent = lost.relay();
+        gatewayTimeouts++;
+        Member silent = lost.gateway();
         List<Member> others = ring.asList().stream()
                 .filter(peer ->
                         peer.zone().equals(silent.zone()) && !peer.name().equals(silent.name()))
                 .toList();
-        Member relay =
-                others.isEmpty() ? silent : others.get(tree(lost.message()).relayIndex(others));
-        sendToRelay(relay, lost.message(), lost.attempt() + 1, context);
+        Member gateway =
+                others.isEmpty() ? silent : others.get(tree(lost.message()).gatewayIndex(others));
+        sendToGateway(gateway, lost.message(), lost.attempt() + 1, context);
     }
 
     private void send(Address to, Packet packet, ProtocolContext context) {

@@ -92,7 +92,7 @@ final class DeltaExchange {
 
     void onDelta(Address from, Delta delta) {
 
-        outbox.chargeGossip(delta.relayedBytes());
+        outbox.chargeGossip(delta.broadcastBytes());
         boolean advanced = false;
         boolean missedTombstones = false;
         Set<StateKey> keysInMessage = new HashSet<>(); // keys in earlier segments; never iterated
@@ -121,10 +121,10 @@ final class DeltaExchange {
             advanced = true;
         }
         if (missedTombstones) reconciliation.start(from);
-        if (advanced) rounds.extend(delta.relayedBytes() > 0);
+        if (advanced) rounds.extend(delta.broadcastBytes() > 0);
         // One that brings nothing is no progress: repeating it must not put off a full reconciliation.
         if (delta.more() && advanced) truncatedNanos = context.nowNanos;
-        if (delta.relayedBytes() == 0) puller.onDelta(from, delta);
+        if (delta.broadcastBytes() == 0) puller.onDelta(from, delta);
     }
 
     /** Returns whether the log may have a gap that ordinary gossip will not fill. */

@@ -78,23 +78,23 @@ final class Followers {
     }
 
     /**
-     * Returns the peers to offer a new stream to: the relays of other zones, and in this zone the followers of the last one if it
+     * Returns the peers to offer a new stream to: the gateways of other zones, and in this zone the followers of the last one if it
      * has just ended, or else new ones.
      *
      * @param version the last one before the stream
      */
-    List<Address> onStreamStart(long origin, long version, List<Address> relays, Supplier<List<Address>> newPeers) {
+    List<Address> onStreamStart(long origin, long version, List<Address> gateways, Supplier<List<Address>> newPeers) {
         followers.values().removeIf(follower -> context.nowNanos - follower.heardNanos > 2 * silentNanos);
         followers
                 .keySet()
                 .removeIf(key ->
-                        key.origin == origin && context.node().isInOtherZone(key.peer) && !relays.contains(key.peer));
+                        key.origin == origin && context.node().isInOtherZone(key.peer) && !gateways.contains(key.peer));
         List<Address> peers = new ArrayList<>();
         followers.forEach((key, follower) -> {
-            if (follower.paces(origin) && !relays.contains(key.peer)) peers.add(key.peer);
+            if (follower.paces(origin) && !gateways.contains(key.peer)) peers.add(key.peer);
         });
         if (peers.isEmpty()) peers.addAll(newPeers.get());
-        peers.addAll(relays);
+        peers.addAll(gateways);
         for (Address peer : peers) {
             Follower follower = followers.computeIfAbsent(new Key(peer, origin), absent -> new Follower(origin));
             if (!follower.paces(origin)) {

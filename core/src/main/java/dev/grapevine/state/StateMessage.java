@@ -91,7 +91,7 @@ public sealed interface StateMessage extends Encodable {
      * Invites the receiver to {@link Pull} these origins, since it lacks more than gossip carries.
      *
      * @param isStream whether they are being written fast, so that the receiver should offer them to others in turn
-     * @param isBinding whether the receiver should pull from nobody else: the writer waits for it, or it is its zone's relay
+     * @param isBinding whether the receiver should pull from nobody else: the writer waits for it, or it is its zone's gateway
      */
     record Offer(List<OriginVersion> versions, boolean isStream, boolean isBinding) implements StateMessage {
         /** Creates an offer that the receiver may ignore. */
@@ -125,16 +125,16 @@ public sealed interface StateMessage extends Encodable {
      *
      * @param more whether the sender has more than fit
      * @param pullId of the {@link Pull} whose reply ends with this message; otherwise 0
-     * @param relayedBytes the size of this message if it is a broadcast, which the receiver forwards; otherwise 0
+     * @param broadcastBytes the size of this message if it is a broadcast, which the receiver forwards; otherwise 0
      */
-    record Delta(List<Segment> segments, boolean more, int pullId, int relayedBytes) implements StateMessage {
+    record Delta(List<Segment> segments, boolean more, int pullId, int broadcastBytes) implements StateMessage {
         /** Creates a delta for one member. */
         public Delta(List<Segment> segments, boolean more) {
             this(segments, more, 0, 0);
         }
 
         private Delta visitBody(Fields f) {
-            boolean broadcast = f.flag(relayedBytes > 0);
+            boolean broadcast = f.flag(broadcastBytes > 0);
             List<Segment> visited = f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
             int end = f.varint(pullId << 1 | (more ? 1 : 0), 0, Pull.MAX_ID << 1 | 1);
             return new Delta(visited, (end & 1) != 0, end >>> 1, broadcast ? f.sizeBytes() : 0);

@@ -17,7 +17,7 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns which members have some versions, by an echo algorithm (Chang, 1982).
+ * Learns which members have some versions, by a broadcast and a convergecast.
  *
  * <p>A <em>watch</em> travels down a {@link SpanningTree}, and the members' acks are aggregated on the way back, so no node handles N messages.
  * A member acks once it has the versions; that stays true while its process runs. The owner retries with a new, random tree
@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Watches {
 
-    private static final int MAX_RELAYED = 1024;
+    private static final int MAX_FORWARDED = 1024;
     // A choice between traffic to a silent member and the delay once it is back.
     private static final int MAX_RETRY_INTERVALS = 10;
     // The first failures are likelier to be lost packets than a silent member.
     private static final long RETRIES_WITHOUT_BACKOFF = 2;
     // Only frees memory: any time well above the owner's longest retry will do.
-    private static final long RELAY_TTL_NANOS = 60_000_000_000L;
+    private static final long FORWARDED_TTL_NANOS = 60_000_000_000L;
 
     /** A watch that this node has started. */
     static final class Watch {
@@ -53,14 +53,16 @@ final class Watches {
     }
 
     /** Another node's watch, for which this node or its subtree has not acked yet. */
-    private record Relayed(Address parent, StateMessage.Watch request, BitSet missing, BitSet acks, long untilNanos) {}
+    private record Forwarded(
+            Address parent, StateMessage.Watch request, BitSet missing, BitSet acks, long untilNanos) {}
 
     private final ReplicaContext context;
     private final Outbox outbox;
     private final long intervalNanos;
     private final Map<Long, Watch> own = new LinkedHashMap<>();
-    private final LinkedHashMap<Long, Relayed> relayed = new LinkedHashMap<>(); // oldest first
-    private final Timers<Long> timers = new Timers<>(); // a retry of an own watch, or a partial reply to a relayed one
+    private final LinkedHashMap<Long, Forwarded> forwarded = new LinkedHashMap<>(); // oldest first
+    private final Timers<Long> timers =
+            new Timers<>(); // a retry of an own watch, or a partial reply to a forwarded one
     private long roundTripNanos; // a moving average of the time until the first reply
 
     Watches(ReplicaContext context, Outbox outbox) {
@@ -165,16 +167,20 @@ final class Watches {
         if (message.view() != context.view.hash() || bits.length() > context.view.size())
             return; // the bits belong to another view
         Watch watch = own.get(message.id());
-        Relayed known = relayed.get(message.id());
+        Forwarded known = forwarded.get(message.id());
         if (message.reply()) {
             if (watch != null) onAcks(watch, bits);
             else if (known != null) onAcks(known, bits);
         } else if (watch == null) {
-            Relayed next = new Relayed(
-                    from, message, bits, known == null ? new BitSet() : known.acks, context.nowNanos + RELAY_TTL_NANOS);
-            relayed.putLast(message.id(), next);
-            if (relayed.size() > MAX_RELAYED)
-                timers.cancel(relayed.pollFirstEntry().getKey());
+            Forwarded next = new Forwarded(
+                    from,
+                    message,
+                    bits,
+                    known == null ? new BitSet() : known.acks,
+                    context.nowNanos + FORWARDED_TTL_NANOS);
+            forwarded.putLast(message.id(), next);
+            if (forwarded.size() > MAX_FORWARDED)
+                timers.cancel(forwarded.pollFirstEntry().getKey());
             if (hasReached(message) && (message.agreement() == 0 || agrees.test(message.agreement())))
                 next.acks.set(context.view.selfIndex());
             onAcks(next, next.acks);
@@ -193,18 +199,18 @@ final class Watches {
     }
 
     /** Replies at once for a whole subtree, and otherwise soon, so that a silent member does not hide the others. */
-    private void onAcks(Relayed watch, BitSet acks) {
+    private void onAcks(Forwarded watch, BitSet acks) {
         long id = watch.request.id();
         watch.acks.or(acks);
         watch.missing.andNot(acks);
         if (watch.missing.isEmpty()) {
-            relayed.remove(id);
+            forwarded.remove(id);
             timers.cancel(id);
             reply(watch);
         } else if (!acks.isEmpty() && !timers.isSet(id)) timers.set(id, context.nowNanos + intervalNanos / 2);
     }
 
-    private void reply(Relayed watch) {
+    private void reply(Forwarded watch) {
         outbox.sendBulk(
                 watch.parent,
                 new StateMessage.Watch(
@@ -214,10 +220,10 @@ final class Watches {
 
     /** Acks the watches whose versions have arrived. An agreement is costly to check, and waits for a retry. */
     void onAdvanced() {
-        if (relayed.isEmpty()) return;
+        if (forwarded.isEmpty()) return;
         BitSet self = new BitSet();
         self.set(context.view.selfIndex());
-        for (Relayed watch : List.copyOf(relayed.values()))
+        for (Forwarded watch : List.copyOf(forwarded.values()))
             if (watch.missing.intersects(self) && watch.request.agreement() == 0 && hasReached(watch.request))
                 onAcks(watch, self);
     }
@@ -229,10 +235,10 @@ final class Watches {
     }
 
     void tick() {
-        while (!relayed.isEmpty() && relayed.firstEntry().getValue().untilNanos < context.nowNanos)
-            timers.cancel(relayed.pollFirstEntry().getKey());
+        while (!forwarded.isEmpty() && forwarded.firstEntry().getValue().untilNanos < context.nowNanos)
+            timers.cancel(forwarded.pollFirstEntry().getKey());
         for (Long id; (id = timers.pollDue(context.nowNanos)) != null; ) {
-            Relayed partial = relayed.get(id);
+            Forwarded partial = forwarded.get(id);
             if (partial != null) reply(partial);
             Watch watch = own.get(id);
             if (watch == null) continue;
@@ -244,7 +250,7 @@ final class Watches {
 
     /** Continues with the current view. An agreement ends, since it depends on the members. */
     void onViewChanged(LiveView before) {
-        relayed.clear(); // their owners retry
+        forwarded.clear(); // their owners retry
         own.values().removeIf(watch -> watch.agreement != 0);
         for (Watch watch : own.values()) {
             watch.acks = context.view.remap(before, watch.acks);

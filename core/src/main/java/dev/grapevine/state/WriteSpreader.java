@@ -104,9 +104,9 @@ final class WriteSpreader {
         }
         writer(origin).streamsUntilNanos = context.nowNanos + context.settings.intervalNanos();
         if (wasStreaming) return false;
-        List<Address> relays = relays(log.origin);
+        List<Address> gateways = gateways(log.origin);
         for (Address peer : followers.onStreamStart(
-                origin, writer(origin).spreadVersion, relays, () -> sampleZone(FANOUT - relays.size(), null)))
+                origin, writer(origin).spreadVersion, gateways, () -> sampleZone(FANOUT - gateways.size(), null)))
             assign(peer, log);
         return false;
     }
@@ -126,17 +126,17 @@ final class WriteSpreader {
             OriginLog log = store.logs.get(origin);
             if (log == null || !writer(origin.hash()).isLeftToGossip) continue;
             writer(origin.hash()).isLeftToGossip = false;
-            for (Address relay : relays(origin))
-                outbox.send(relay, new Offer(List.of(OriginVersion.of(log)), false, true));
+            for (Address gateway : gateways(origin))
+                outbox.send(gateway, new Offer(List.of(OriginVersion.of(log)), false, true));
         }
     }
 
     /** Offers a stream that this node pulls from {@code source} to further peers. */
     void passOn(long origin, Address source) {
         OriginLog log = Objects.requireNonNull(store.logs.get(origin));
-        List<Address> relays = relays(log.origin);
-        for (Address relay : relays) if (!relay.equals(source)) assign(relay, log);
-        for (Address peer : sampleZone(FANOUT - relays.size(), source)) outbox.offer(peer, List.of(origin), true);
+        List<Address> gateways = gateways(log.origin);
+        for (Address gateway : gateways) if (!gateway.equals(source)) assign(gateway, log);
+        for (Address peer : sampleZone(FANOUT - gateways.size(), source)) outbox.offer(peer, List.of(origin), true);
     }
 
     /** Makes a peer pull a stream from this node. */
@@ -145,7 +145,7 @@ final class WriteSpreader {
     }
 
     /** Returns the members of other zones that get an origin's streams from this node. */
-    private List<Address> relays(Origin origin) {
+    private List<Address> gateways(Origin origin) {
         Member self = context.members.live().get(context.view.selfIndex());
         Member writer = origin.shared() ? context.members.writer(origin) : context.members.get(origin.node());
         if (writer == null) return List.of();

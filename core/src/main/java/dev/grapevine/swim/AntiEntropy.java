@@ -37,7 +37,7 @@ final class AntiEntropy {
     }
 
     /** Handles a peer's digest. A mismatch may start a comparison. */
-    void onDigest(Route from, int digest) {
+    void onDigest(ReturnAddress from, int digest) {
         if (digest == context.digest()) {
             onTablesEqual();
             return;
@@ -61,7 +61,7 @@ final class AntiEntropy {
     }
 
     /** Handles this node's admission, after which it lacks all shared state. */
-    void onJoined(Route from) {
+    void onJoined(ReturnAddress from) {
         if (!isCatchingUp() && !from.isStream())
             context.effects.add(new Membership.Effect.DigestMismatch(from.address()));
         startCatchUp();
@@ -73,7 +73,7 @@ final class AntiEntropy {
      */
     void startCatchUp() {
         catchUpProbes = CATCH_UP_PROBES;
-        if (context.table.live() > MemberAnnouncer.SMALL_CLUSTER) catchUpNanos = context.nowNanos;
+        if (context.table.live() > MemberAnnouncer.MAX_UDP_TABLE_MEMBERS) catchUpNanos = context.nowNanos;
         long dueNanos = context.nowNanos + catchUpDelayNanos();
         if (dueNanos < context.timers.deadlineNanos(new Timer.ProbeDue()))
             context.timers.set(new Timer.ProbeDue(), dueNanos);
@@ -109,7 +109,7 @@ final class AntiEntropy {
         catchUpProbes = Math.max(0, catchUpProbes - CATCH_UP_PROBES / 2);
     }
 
-    void request(Route to) {
+    void request(ReturnAddress to) {
         lastSyncNanos = context.nowNanos;
         int bits = TableDigest.bits(context.table.size());
         if (context.view().needsAgreement())
@@ -117,7 +117,7 @@ final class AntiEntropy {
         context.effects.add(new Membership.Effect.DigestMismatch(to.address()));
     }
 
-    void onRequest(Message.SyncRequest request, Route from) {
+    void onRequest(Message.SyncRequest request, ReturnAddress from) {
         if (context.nowNanos - servedSinceNanos >= context.settings.gossipIntervalNanos()) {
             servedSinceNanos = context.nowNanos;
             served = 0;
@@ -145,7 +145,7 @@ final class AntiEntropy {
         return context.table.rowsInRange(from, from + (-1L >>> bits));
     }
 
-    private int sendSummary(int bits, int bucket, Route to) {
+    private int sendSummary(int bits, int bucket, ReturnAddress to) {
         long[] rows = Arrays.stream(inBucket(bucket, bits))
                 .filter(row -> context.table.member(row).status() != Status.LEFT)
                 .mapToLong(row -> (long) (tag(row) ^ Integer.MIN_VALUE) << 32 | row) // in the order of unsigned tags
@@ -171,7 +171,7 @@ final class AntiEntropy {
         return TableDigest.nameTag(context.table.hash(row));
     }
 
-    void onSummary(Message.SyncSummary summary, Route from) {
+    void onSummary(Message.SyncSummary summary, ReturnAddress from) {
         int[] tags = summary.nameTags();
         int[] pull = tags.clone(); // names that we lack move to the front
         boolean[] matched = new boolean[tags.length];
@@ -196,7 +196,7 @@ final class AntiEntropy {
         if (missing > 0) context.send(from, new Message.SyncPull(Arrays.copyOf(pull, missing)));
     }
 
-    void onPull(Message.SyncPull pull, Route from) {
+    void onPull(Message.SyncPull pull, ReturnAddress from) {
         if (pull.nameTags().length == 0) {
             // An empty pull is the reply to a request: nothing differs.
             onTablesEqual();
@@ -216,7 +216,7 @@ final class AntiEntropy {
         }
     }
 
-    void onMemberRecord(Message.MemberRecord record, Route from) {
+    void onMemberRecord(Message.MemberRecord record, ReturnAddress from) {
         Member remote = record.member();
         int row = context.table.row(remote.name());
         if (row == context.self.row) {

@@ -41,7 +41,7 @@ final class FullView implements ViewStrategy {
     }
 
     @Override
-    public void onMessage(Route from, Message message, boolean leaving) {
+    public void onMessage(ReturnAddress from, Message message, boolean leaving) {
         switch (message) {
             case Message.Ping ping -> prober.onPing(ping, from, leaving, antiEntropy);
             case Message.Ack ack -> {
@@ -72,7 +72,7 @@ final class FullView implements ViewStrategy {
         }
     }
 
-    private void onAlive(Update.Alive alive, Route from) {
+    private void onAlive(Update.Alive alive, ReturnAddress from) {
         Member existing = context.table.member(alive.name());
         boolean failed = existing != null && existing.status() == Status.FAILED;
         boolean isNew = existing == null && antiEntropy.isBehind()

@@ -45,7 +45,7 @@ final class JoinHandler {
         this.announcer = announcer;
     }
 
-    void onJoin(Message.Join join, Route from) {
+    void onJoin(Message.Join join, ReturnAddress from) {
         Member joiner = join.self();
         memberList.self.onJoinedThrough(join.to(), from);
         int row = context.table.row(joiner.name());
@@ -78,7 +78,7 @@ final class JoinHandler {
 
     // Tells a peer the source address of its packet, because a multi-homed node cannot know which of its addresses is
     // reachable.
-    void sendObservedAddress(Member peer, Route from) {
+    void sendObservedAddress(Member peer, ReturnAddress from) {
         // The source port of a connection is ephemeral.
         Address source =
                 from.isStream() ? from.address().withPort(peer.address().port()) : from.address();
@@ -105,7 +105,7 @@ final class JoinHandler {
      * Admits a node. It proposes a generation from its clock; if an earlier process with that name had a higher one, it
      * is assigned the next generation above that.
      */
-    private void admit(Member joiner, Route from) {
+    private void admit(Member joiner, ReturnAddress from) {
         int row = context.table.row(joiner.name());
         Member existing = memberList.latest(joiner);
         boolean needsNewGeneration = existing.generation() >= joiner.generation() && !isSameProcess(existing, joiner);
@@ -118,7 +118,8 @@ final class JoinHandler {
         boolean isRetry = !needsNewGeneration && row >= 0 && existing.generation() == joiner.generation();
         // A table for each stream would cost the seed O(N²) in a mass join: with TLS every join comes on one, and
         // so do the retries of all who wait for a starved seed.
-        boolean isStarved = context.health.isShortOfCpu() && context.table.live() > MemberAnnouncer.SMALL_CLUSTER;
+        boolean isStarved =
+                context.health.isShortOfCpu() && context.table.live() > MemberAnnouncer.MAX_UDP_TABLE_MEMBERS;
         boolean isFallback = from.isStream() && !context.handshakes.usesTls() && !isStarved;
         if (needsNewGeneration)
             admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
@@ -133,11 +134,11 @@ final class JoinHandler {
                     || context.nowNanos - sentNanos >= (isStarved ? context.health.scale(retryNanos) : retryNanos / 2))
                 admitNow(joiner, from);
         } else {
-            boolean isSmallCluster = context.table.live() <= MemberAnnouncer.SMALL_CLUSTER;
-            boolean massJoin = !isSmallCluster || lastGroupAdmittedNanos == lastAdmittedNanos;
+            boolean isTableCheap = context.table.live() <= MemberAnnouncer.MAX_UDP_TABLE_MEMBERS;
+            boolean massJoin = !isTableCheap || lastGroupAdmittedNanos == lastAdmittedNanos;
             // Choices: on a LAN, joins within 1 ms start a group, and those within 50 ms continue a mass join.
             long dueNanos = lastAdmittedNanos + context.settings.gossipIntervalNanos() / (massJoin ? 4 : 200);
-            if (!isSmallCluster || context.nowNanos < dueNanos || batches.containsKey(Kind.JOINED)) {
+            if (!isTableCheap || context.nowNanos < dueNanos || batches.containsKey(Kind.JOINED)) {
                 addToBatch(Kind.JOINED, joiner, dueNanos);
                 if (massJoin) awaitMoreJoiners();
             } else {
@@ -179,8 +180,8 @@ final class JoinHandler {
             boolean followsGroup = context.nowNanos - lastGroupAdmittedNanos < maxGroupIntervalNanos() * 2;
             consecutiveGroups = followsGroup ? consecutiveGroups + 1 : 0;
             lastAdmittedNanos = context.nowNanos;
-            if (batch.size() < MIN_JOIN_GROUP && context.table.live() <= MemberAnnouncer.SMALL_CLUSTER) {
-                for (Member joiner : batch.values()) admitNow(joiner, Route.datagram(joiner.address()));
+            if (batch.size() < MIN_JOIN_GROUP && context.table.live() <= MemberAnnouncer.MAX_UDP_TABLE_MEMBERS) {
+                for (Member joiner : batch.values()) admitNow(joiner, ReturnAddress.datagram(joiner.address()));
                 return;
             }
             lastGroupAdmittedNanos = context.nowNanos;
@@ -188,7 +189,7 @@ final class JoinHandler {
         List<Member> members = new ArrayList<>();
         for (Member candidate : batch.values()) {
             if (kind == Kind.JOINED) {
-                Route to = Route.datagram(candidate.address());
+                ReturnAddress to = ReturnAddress.datagram(candidate.address());
                 memberList.applyAliveQuietly(candidate, 0, to);
                 sendIfNotLive(candidate, to);
             }
@@ -203,7 +204,7 @@ final class JoinHandler {
     }
 
     /** Sends the table to one joiner immediately. The others are notified shortly after. */
-    private void admitNow(Member joiner, Route from) {
+    private void admitNow(Member joiner, ReturnAddress from) {
         memberList.applyAliveQuietly(joiner, 0, from);
         announcer.sendTable(joiner, from);
         sendIfNotLive(joiner, from);
@@ -211,7 +212,7 @@ final class JoinHandler {
     }
 
     // Sends our record if it still lists the joiner as failed or left, so that the joiner can refute it.
-    private void sendIfNotLive(Member joiner, Route to) {
+    private void sendIfNotLive(Member joiner, ReturnAddress to) {
         Member existing = context.table.member(joiner.name());
         if (existing != null && !existing.isLive()) context.send(to, new Message.MemberRecord(existing));
     }

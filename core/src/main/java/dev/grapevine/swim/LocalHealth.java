@@ -10,8 +10,11 @@ import org.jspecify.annotations.Nullable;
  * ({@link #maySuspect}) and declare them failed ({@link #failureDelayNanos}).
  */
 final class LocalHealth {
-    /** Up to this size, suspicions cause too little traffic to sustain an overload. */
-    static final int SMALL_CLUSTER = 8;
+    /**
+     * Up to this size, suspicions cause too little traffic to sustain an overload, so nothing backs off and failures are
+     * detected at full speed. The value is a guess.
+     */
+    static final int MAX_MEMBERS_WITHOUT_OVERLOAD = 8;
 
     private static final int TOLERATED_REFUTATIONS = 2;
     private static final int MAX_REFUTATIONS = 8;
@@ -176,7 +179,8 @@ final class LocalHealth {
      * which keeps further members too busy to ack in time. All nodes see the refutations, so they back off together.
      */
     private int refutationLevel() {
-        if (context.nowNanos >= refutationsExpireNanos || context.table.live() <= SMALL_CLUSTER) return 0;
+        if (context.nowNanos >= refutationsExpireNanos || context.table.live() <= MAX_MEMBERS_WITHOUT_OVERLOAD)
+            return 0;
         long recent = Math.ceilDiv(refutationsExpireNanos - context.nowNanos, refutationLeakNanos());
         return (int) Math.max(0, recent - TOLERATED_REFUTATIONS);
     }

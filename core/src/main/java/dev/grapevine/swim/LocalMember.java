@@ -104,17 +104,17 @@ final class LocalMember {
     }
 
     /** Handles a peer's report of this node's source address, which it sends only if that is not advertised. */
-    void onObservedAddress(Address address, Route peer) {
+    void onObservedAddress(Address address, ReturnAddress peer) {
         onReachedAt(address, peer, false);
     }
 
     /** Handles the address through which a peer joins. */
-    void onJoinedThrough(Address address, Route peer) {
+    void onJoinedThrough(Address address, ReturnAddress peer) {
         onReachedAt(address, peer, context.table.size() > 1);
     }
 
     /** @param isInUse whether other members may be reaching this node at its advertised address */
-    private void onReachedAt(Address address, Route peer, boolean isInUse) {
+    private void onReachedAt(Address address, ReturnAddress peer, boolean isInUse) {
         // A peer on the same host reaches every local address, even ones that other hosts cannot.
         for (Address local : interfaces)
             if (local.withPort(0).equals(peer.address().withPort(0))) return;
@@ -194,7 +194,7 @@ final class LocalMember {
     }
 
     /** Handles an update about this node; {@code claim} is null if it carried no full record. */
-    void onClaim(long generation, long incarnation, Status status, @Nullable Member claim, Route from) {
+    void onClaim(long generation, long incarnation, Status status, @Nullable Member claim, ReturnAddress from) {
         Member self = context.self.member;
         if (self.status() == Status.LEFT) return; // this node is leaving and need not refute
         if (!MemberOrder.isPlausibleSuccessor(self, generation, incarnation)) return;
@@ -289,7 +289,7 @@ final class LocalMember {
      * Challenges a claim to our name from another address. It may be a stale record of ours; only a live process
      * replies.
      */
-    void challenge(Member claim, Route from) {
+    void challenge(Member claim, ReturnAddress from) {
         context.send(claim.address(), new Message.NameConflict(context.self.member, ageMillis()));
         if (from.address().equals(claim.address())) report(claim, from);
     }
@@ -309,7 +309,7 @@ final class LocalMember {
     }
 
     /** Handles a conflict with {@code other}, which has our name and this age. */
-    void onNameConflict(Member other, long ageMillis, Route from) {
+    void onNameConflict(Member other, long ageMillis, ReturnAddress from) {
         Member self = context.self.member;
         if (conflicting != null) conflictingSeenNanos = context.nowNanos;
         if (conflicting != null || !other.name().equals(self.name()) || self.hasAddress(other.address())) return;
@@ -328,13 +328,13 @@ final class LocalMember {
         report(other, from);
     }
 
-    private void report(Member loser, Route from) {
+    private void report(Member loser, ReturnAddress from) {
         if (loser.address().equals(reportedConflict)) return;
         reportedConflict = loser.address();
         context.publish(new MembershipEvent.NameConflict(context.self.member, loser, false, from.address()));
     }
 
-    private void yieldName(Member winner, Route from) {
+    private void yieldName(Member winner, ReturnAddress from) {
         Member self = context.self.member;
         conflicting = winner;
         conflictingSeenNanos = context.nowNanos;

@@ -25,8 +25,11 @@ final class MemberAnnouncer {
     private static final int TCP_FANOUT = 2; // limits the large messages that one node sends
     private static final int LARGE_BATCH =
             32; // from this batch size on, the root has one child, so that it sends only one table
-    /** The largest cluster whose table fits in a few packets. */
-    static final int SMALL_CLUSTER = 144;
+    /**
+     * The largest table that a joiner gets over UDP: six packets of about 24 members with short names and no tags. Up to
+     * here a table is so cheap to send that joins need not wait for each other.
+     */
+    static final int MAX_UDP_TABLE_MEMBERS = 144;
 
     private static final int PACKET_BYTES = 1_000; // with the headers, this fits a packet of 1,200 bytes
     private static final int FIRST_SEQUENCE = 1 << 14; // above those of probes
@@ -59,7 +62,7 @@ final class MemberAnnouncer {
         for (Member member : members) context.queue.discard(member);
     }
 
-    void onAnnounce(Announce announce, Route from) {
+    void onAnnounce(Announce announce, ReturnAddress from) {
         if (from.isStream() && announce.sequence() != 0) context.send(from, new Message.Ack(announce.sequence(), 0));
         Kind kind = announce.kind();
         List<Member> members = announce.members();
@@ -98,7 +101,7 @@ final class MemberAnnouncer {
     private int fanout(Kind kind) {
         // Between busy nodes each hop takes long, so that a deep tree would cost more than the copies that it saves.
         if (kind == Kind.JOINED && context.health.isShortOfCpu()) return SpanningTree.FANOUT;
-        return kind == Kind.JOINED_SINGLY || kind == Kind.JOINED && context.table.live() <= SMALL_CLUSTER
+        return kind == Kind.JOINED_SINGLY || kind == Kind.JOINED && context.table.live() <= MAX_UDP_TABLE_MEMBERS
                 ? SpanningTree.FANOUT
                 : TCP_FANOUT;
     }
@@ -107,9 +110,9 @@ final class MemberAnnouncer {
      * Sends a joiner the whole table: on its stream if it opened one, over UDP if the table is small, otherwise on a
      * new stream.
      */
-    void sendTable(Member joiner, Route to) {
+    void sendTable(Member joiner, ReturnAddress to) {
         List<Member> others = context.liveMembersExcept(joiner.name());
-        boolean useTcp = !to.isStream() && others.size() > SMALL_CLUSTER;
+        boolean useTcp = !to.isStream() && others.size() > MAX_UDP_TABLE_MEMBERS;
         int start = useTcp ? others.size() : 0;
         int bytes = 0;
         for (int i = start; i < others.size() && !to.isStream(); i++) {
@@ -124,7 +127,7 @@ final class MemberAnnouncer {
         if (useTcp) sendTo(new Announcement(Kind.JOINED, List.of(joiner), false), row, Subtree.EMPTY);
     }
 
-    private void sendRows(Member joiner, List<Member> others, Route to) {
+    private void sendRows(Member joiner, List<Member> others, ReturnAddress to) {
         context.send(to, new Announce(0, 0, 0, Kind.JOINED, List.of(joiner), others));
     }
 
@@ -143,7 +146,7 @@ final class MemberAnnouncer {
                     && subtree.includesZoneOf(table.member(row), top)
                     && announcement.isFor(row)) rows.add(row);
         rows.sort((a, b) -> Long.compareUnsigned(table.hash(a) - start, table.hash(b) - start));
-        // A seed makes most announcements, so its relays take turns.
+        // A seed makes most announcements, so its gateways take turns.
         SpanningTree<Integer> tree = new SpanningTree<>(table::member, fanout, context.nowNanos);
         for (Subtree.Branch<Integer> branch : subtree.divide(tree, top, rows, row -> table.hash(row) - start)) {
             Member child = table.member(branch.child());

@@ -83,7 +83,7 @@ final class MemberList {
     }
 
     /** Applies an alive update. If it is new, gossips it and returns true. */
-    boolean applyAlive(Member claim, int hops, Route from) {
+    boolean applyAlive(Member claim, int hops, ReturnAddress from) {
         if (!applyAliveQuietly(claim, hops, from)) return false;
         Member member = context.table.member(claim.name());
         if (member != null) context.disseminate(new Update.Alive(member, hops).forwarded());
@@ -91,7 +91,7 @@ final class MemberList {
     }
 
     /** Applies an alive update without gossiping it, for updates that are disseminated another way. */
-    boolean applyAliveQuietly(Member claim, int hops, Route from) {
+    boolean applyAliveQuietly(Member claim, int hops, ReturnAddress from) {
         int row = context.table.row(claim.name());
         if (row == context.self.row) {
             self.onClaim(claim.generation(), claim.incarnation(), Status.ALIVE, claim, from);
@@ -136,7 +136,7 @@ final class MemberList {
      * Returns whether the member left and was reaped. A node that was suspended or partitioned may still list it, and
      * is sent the tombstone.
      */
-    private boolean hasTombstone(Member claim, Route from) {
+    private boolean hasTombstone(Member claim, ReturnAddress from) {
         Member left = tombstone(claim.name());
         if (left == null || MemberOrder.isOlderThan(left, claim.generation(), claim.incarnation(), claim.status()))
             return false;
@@ -176,14 +176,14 @@ final class MemberList {
     }
 
     // Tells a process that still uses an old generation of a name which member holds that name now.
-    private void correctStaleIdentity(Member claim, Member holder, Route from) {
+    private void correctStaleIdentity(Member claim, Member holder, ReturnAddress from) {
         if (from.address().equals(claim.address())
                 && holder.isLive()
                 && !holder.address().equals(claim.address())) context.send(from, new Message.MemberRecord(holder));
     }
 
     /** Adds a member that had failed before this node knew of it, without an event. */
-    void addFailed(Member claim, Route from) {
+    void addFailed(Member claim, ReturnAddress from) {
         // At the limit, keep the known ones. Otherwise anti-entropy would evict and re-add them endlessly.
         if (context.table.failed() >= MAX_FAILED || hasTombstone(claim, from)) return;
         int row = context.table.add(claim, context.provenance(from.address(), 1));
@@ -192,7 +192,7 @@ final class MemberList {
         onFailed(context.table.state(row));
     }
 
-    void onLeft(Update.Left left, Route from) {
+    void onLeft(Update.Left left, ReturnAddress from) {
         MemberState state = context.table.state(left.name());
         if (state == context.self) {
             self.onClaim(left.generation(), left.incarnation(), Status.LEFT, null, from);

@@ -32,7 +32,7 @@ public final class Membership {
     /** The inputs of this machine. */
     public sealed interface Input {
         /** A validated message from a peer. */
-        record Received(Route from, Message message) implements Input {}
+        record Received(ReturnAddress from, Message message) implements Input {}
 
         /** The host accepted the TCP connection for {@link Effect.SendByStream}. Its process has not replied yet. */
         record StreamAccepted(Address to, int sequence) implements Input {}
@@ -65,7 +65,7 @@ public final class Membership {
     /** An action for the driver. */
     public sealed interface Effect {
         /** Send a message; consecutive ones to one peer may share a packet. */
-        record Send(Route to, Message message) implements Effect {}
+        record Send(ReturnAddress to, Message message) implements Effect {}
 
         /** Send up to {@code packets} packets of queued updates, none if there are none. */
         record Gossip(Address to, int packets) implements Effect {}
@@ -144,7 +144,7 @@ public final class Membership {
         // more.
         boolean isBehind = context.timers.nextDeadlineNanos() < nowNanos;
         switch (input) {
-            case Input.Received(Route from, Message message) -> {
+            case Input.Received(ReturnAddress from, Message message) -> {
                 if (self.conflicting() == null || isAllowedDuringConflict(message)) onMessage(from, message);
             }
             case Input.StreamAccepted(Address to, int sequence) -> prober.onStreamAccepted(sequence);
@@ -203,7 +203,7 @@ public final class Membership {
         view.tick();
     }
 
-    private void onMessage(Route from, Message message) {
+    private void onMessage(ReturnAddress from, Message message) {
         // The joiner remembers a member at this address, and belongs to another cluster for all we know.
         if (message instanceof Message.Join join
                 && join.receiver() != 0
@@ -340,8 +340,8 @@ public final class Membership {
     }
 
     /** Returns why this node will not assume a cold start however long it waits; empty if it will. */
-    public String coldStartBlocker() {
-        return seeds.coldStartBlocker(context.nowNanos);
+    public String coldStartWaitReason() {
+        return seeds.coldStartWaitReason(context.nowNanos);
     }
 
     /** Returns what the seed providers list besides the live members; null while one fails or has dropped this node. */
@@ -412,7 +412,7 @@ public final class Membership {
 
     /** Returns whether the cluster seems overloaded or this node unhealthy, so that silence says little and extra traffic does harm. */
     public boolean isCongested() {
-        return context.table.size() > LocalHealth.SMALL_CLUSTER
+        return context.table.size() > LocalHealth.MAX_MEMBERS_WITHOUT_OVERLOAD
                 && (context.health.isCongested() || context.health.hasHighScore());
     }
 

@@ -106,10 +106,10 @@ final class MembershipContext {
     }
 
     void send(Address to, Message message) {
-        effects.add(new Effect.Send(Route.datagram(to), message));
+        effects.add(new Effect.Send(ReturnAddress.datagram(to), message));
     }
 
-    void send(Route to, Message message) {
+    void send(ReturnAddress to, Message message) {
         effects.add(new Effect.Send(to, message));
     }
 

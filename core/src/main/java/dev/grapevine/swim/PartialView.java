@@ -57,7 +57,7 @@ final class PartialView implements ViewStrategy {
     // ---- inputs ----
 
     @Override
-    public void onMessage(Route from, Message message, boolean leaving) {
+    public void onMessage(ReturnAddress from, Message message, boolean leaving) {
         if (leaving) return;
         switch (message) {
             case Message.Ping ping -> {
@@ -79,7 +79,7 @@ final class PartialView implements ViewStrategy {
         noteSender(from);
     }
 
-    private void noteSender(Route from) {
+    private void noteSender(ReturnAddress from) {
         if (from.isStream()) return;
         seeds.onPacketFrom(from.address());
         lostNeighbors.remove(from.address());
@@ -88,7 +88,7 @@ final class PartialView implements ViewStrategy {
         if (context.table.live() == 1) handle(new Input.Candidates(List.of(from.address())));
     }
 
-    private void onOverlayMessage(Member member, HyParView.Message overlayMessage, Route from) {
+    private void onOverlayMessage(Member member, HyParView.Message overlayMessage, ReturnAddress from) {
         if (member.name().equals(context.selfName())) return; // this node itself, or a name conflict
         onMemberRecord(member, from);
         sender = member;
@@ -96,7 +96,7 @@ final class PartialView implements ViewStrategy {
     }
 
     /** Handles a neighbor's own record. It may have changed, or another process may now have its address. */
-    private void onMemberRecord(Member member, Route from) {
+    private void onMemberRecord(Member member, ReturnAddress from) {
         Member neighbor = neighborAt(member.address());
         if (neighbor == null) return;
         if (neighbor.name().equals(member.name())) memberList.applyAliveQuietly(member, 0, from);
@@ -212,7 +212,8 @@ final class PartialView implements ViewStrategy {
         if (member == null || !member.address().equals(peer)) return; // only a message of the peer brings a link up
         Member before = context.table.member(member.name());
         if (before != null) handle(new Input.Unreachable(before.address())); // the peer has moved
-        memberList.applyAliveQuietly(member.withStatus(Status.ALIVE, member.incarnation()), 0, Route.datagram(peer));
+        memberList.applyAliveQuietly(
+                member.withStatus(Status.ALIVE, member.incarnation()), 0, ReturnAddress.datagram(peer));
         context.effects.add(new Membership.Effect.DigestMismatch(peer)); // each may have state that the other lacks
     }
 

@@ -83,7 +83,7 @@ final class Prober {
     }
 
     /** An indirect probe on behalf of another node. */
-    private record Relay(Route requester, int requesterSequence, Address target, long endNanos) {}
+    private record Relay(ReturnAddress requester, int requesterSequence, Address target, long endNanos) {}
 
     private static final int MAX_RELAYED_PROBES = 256;
     private static final int MAX_PROBES = 1_024; // limits the probes that anti-entropy triggers
@@ -357,8 +357,9 @@ final class Prober {
         // A failed member is expected to be silent, so that says nothing about this node's health.
         if (isReconnect(probe.purpose)) return;
         // In an overload acks are late too, unless all nacks came in time.
-        boolean mayBeLate =
-                context.health.isOverloaded() && missingNacks > 0 && context.table.live() > LocalHealth.SMALL_CLUSTER;
+        boolean mayBeLate = context.health.isOverloaded()
+                && missingNacks > 0
+                && context.table.live() > LocalHealth.MAX_MEMBERS_WITHOUT_OVERLOAD;
         boolean inconclusive = !probe.refused && (mayBeLate || !context.health.maySuspect(probe.requestedNanos));
         if (inconclusive) context.health.markDegraded();
         // The member refuted, moved or restarted meanwhile, so this probe proves nothing about its current state.
@@ -396,7 +397,7 @@ final class Prober {
 
     // ---- acks ----
 
-    void onAck(Message.Ack ack, Route from, AntiEntropy antiEntropy) {
+    void onAck(Message.Ack ack, ReturnAddress from, AntiEntropy antiEntropy) {
         Relay relay = relays.get(ack.sequence());
         if (relay != null && isSameHost(relay.target(), from.address())) {
             relays.remove(ack.sequence());
@@ -440,7 +441,7 @@ final class Prober {
         if (type != ProbeType.INDIRECT) antiEntropy.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
     }
 
-    private static @Nullable ProbeType ackType(Probe probe, Route from) {
+    private static @Nullable ProbeType ackType(Probe probe, ReturnAddress from) {
         if (from.isStream()) return probe.tcpStarted ? ProbeType.TCP : null;
         if (from.address().equals(probe.target.address())) return from.isTcp() ? ProbeType.TCP : ProbeType.UDP;
         if (probe.relays.containsKey(from.address())) return ProbeType.INDIRECT;
@@ -461,7 +462,7 @@ final class Prober {
         return source;
     }
 
-    void onNack(Message.Nack nack, Route from) {
+    void onNack(Message.Nack nack, ReturnAddress from) {
         Probe probe = probes.get(nack.sequence());
         if (probe == null) return;
         Address address = relayAt(probe, from.address());
@@ -474,7 +475,7 @@ final class Prober {
 
     // ---- probed by others ----
 
-    void onPing(Message.Ping ping, Route from, boolean leaving, AntiEntropy antiEntropy) {
+    void onPing(Message.Ping ping, ReturnAddress from, boolean leaving, AntiEntropy antiEntropy) {
         Member self = context.self.member;
         if (leaving) { // the gossip about it may still wait for handshakes
             if (context.handshakes.usesTls())
@@ -493,7 +494,7 @@ final class Prober {
         if (ping.digest() != 0) antiEntropy.onDigest(from, ping.digest());
     }
 
-    void onPingRequest(Message.PingRequest request, Route from) {
+    void onPingRequest(Message.PingRequest request, ReturnAddress from) {
         relays.values().removeIf(relay -> relay.endNanos() < context.nowNanos);
         if (relays.size() >= MAX_RELAYED_PROBES || request.address().equals(context.self.member.address())) return;
         int relaySequence = nextSequence();
@@ -519,7 +520,7 @@ final class Prober {
         if (relay != null) context.send(relay.requester(), new Message.Nack(relay.requesterSequence()));
     }
 
-    void onConfirmRequest(Message.ConfirmRequest request, Route from) {
+    void onConfirmRequest(Message.ConfirmRequest request, ReturnAddress from) {
         MemberState state = context.table.state(request.name());
         if (state == context.self) {
             suspicions.onSelfSuspected(request.generation(), request.incarnation(), from);

@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  * merges clusters that formed separately.
  */
 final class ProvidedSeeds {
-    private static final int SMALL_CLUSTER = 16; // up to this size every member may contact a new seed at once
+    // Up to this size every member contacts a new seed at once. A guess at how many joins a starting node takes in
+    // stride.
+    private static final int MAX_SIMULTANEOUS_CONTACTS = 16;
 
     private final MembershipContext context;
     private final Map<SeedName, List<Address>> seeds = new LinkedHashMap<>(); // a name has none until it resolves
@@ -66,7 +68,8 @@ final class ProvidedSeeds {
         index();
         publishListing(command.coversAll() && isCurrent && running.stream().noneMatch(SeedName::needsResolving));
         // A newcomer finds a large cluster by itself, and must not be contacted by all its members.
-        boolean isUrgent = hasNewSeed && context.table.live() <= (context.settings.partialView() ? 1 : SMALL_CLUSTER);
+        boolean isUrgent =
+                hasNewSeed && context.table.live() <= (context.settings.partialView() ? 1 : MAX_SIMULTANEOUS_CONTACTS);
         if (isUrgent) attempts = 0;
         if (isUrgent || !context.timers.isSet(new Timer.ProvidedSeedsDue()))
             context.timers.set(new Timer.ProvidedSeedsDue(), context.nowNanos);

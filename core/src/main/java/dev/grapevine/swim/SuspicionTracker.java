@@ -96,7 +96,7 @@ final class SuspicionTracker {
                     new Message.ConfirmRequest(member.name(), member.generation(), member.incarnation()));
     }
 
-    void onSuspect(Update.Suspect update, Route from) {
+    void onSuspect(Update.Suspect update, ReturnAddress from) {
         MemberState state = context.table.state(update.name());
         if (state == context.self) {
             onSelfSuspected(update.generation(), update.incarnation(), from);
@@ -107,11 +107,11 @@ final class SuspicionTracker {
     }
 
     /** Handles a suspicion of this node itself. */
-    void onSelfSuspected(long generation, long incarnation, Route from) {
+    void onSelfSuspected(long generation, long incarnation, ReturnAddress from) {
         memberList.self.onClaim(generation, incarnation, Status.SUSPECT, null, from);
     }
 
-    private void suspect(MemberState state, long incarnation, String reporter, int hops, Route from) {
+    private void suspect(MemberState state, long incarnation, String reporter, int hops, ReturnAddress from) {
         // Ignore reporters that are or recently were suspects themselves. Healthy members probe on their own.
         if (!isReliable(reporter)) return;
         Member member = state.member;
@@ -319,7 +319,7 @@ final class SuspicionTracker {
         context.disseminate(new Update.Failed(before.name(), before.generation(), before.incarnation(), report, 0));
     }
 
-    void onFailed(Update.Failed update, Route from) {
+    void onFailed(Update.Failed update, ReturnAddress from) {
         MemberState state = context.table.state(update.name());
         if (state == context.self) {
             memberList.self.onClaim(update.generation(), update.incarnation(), Status.FAILED, null, from);
@@ -377,7 +377,7 @@ final class SuspicionTracker {
         memberList.onFailed(state);
     }
 
-    private Evidence reportedEvidence(Member member, Update.Failed update, Route from) {
+    private Evidence reportedEvidence(Member member, Update.Failed update, ReturnAddress from) {
         FailureReport report = update.report();
         List<Observation> observations = new ArrayList<>();
         for (FailureReport.Probe probe : report.probes())

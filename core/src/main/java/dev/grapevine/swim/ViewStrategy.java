@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The parts of membership that depend on whether the table holds all members or only a few neighbors. */
 sealed interface ViewStrategy permits FullView, PartialView {
     /** Handles a message from a peer. */
-    void onMessage(Route from, Message message, boolean leaving);
+    void onMessage(ReturnAddress from, Message message, boolean leaving);
 
     /** Runs the strategy's own timers. Called at the start and for {@link Timer.OverlayDue}. */
     void tick();

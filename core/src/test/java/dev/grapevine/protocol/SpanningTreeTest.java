@@ -84,9 +84,9 @@ class SpanningTreeTest {
     }
 
     @Test
-    void rootsSpreadOverTheRelays() {
+    void rootsSpreadOverTheGateways() {
         List<Member> zone = members(30, 1);
-        assertThat(range(0, 60).map(salt -> tree(salt).relayIndex(zone)).distinct())
+        assertThat(range(0, 60).map(salt -> tree(salt).gatewayIndex(zone)).distinct())
                 .hasSizeGreaterThan(20);
     }
 }

@@ -165,10 +165,10 @@ class EntryCodecTest {
         to.write(record.array(), record.arrayOffset() + record.position(), record.remaining());
     }
 
-    private static List<Entry> read(byte[] segment) {
+    private static List<RecordingEntry> read(byte[] segment) {
         EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "it", KeyFinder.NONE);
-        List<Entry> entries = new ArrayList<>();
-        for (Entry entry; (entry = decoder.next()) != null; ) entries.add(entry);
+        List<RecordingEntry> entries = new ArrayList<>();
+        for (RecordingEntry entry; (entry = decoder.next()) != null; ) entries.add(entry);
         return entries;
     }
 
@@ -181,9 +181,9 @@ class EntryCodecTest {
     @Test
     void everyKindOfInputIsReadAsWritten() {
         List<Input> inputs = inputs();
-        List<Entry> entries = read(segment(inputs));
+        List<RecordingEntry> entries = read(segment(inputs));
         for (int i = 0; i < inputs.size(); i++) {
-            Entry.Handled handled = (Entry.Handled) entries.get(i);
+            RecordingEntry.Handled handled = (RecordingEntry.Handled) entries.get(i);
             assertThat(handled.input()).isEqualTo(inputs.get(i));
             assertThat(handled.nowNanos()).isEqualTo(i * 1_000L);
             String thrown = i == 5 ? IllegalStateException.class.getName() : null;
@@ -192,7 +192,7 @@ class EntryCodecTest {
                     .isEqualTo(new InputResult(new long[0], i - 3, thrown));
         }
         assertThat(entries.subList(inputs.size(), entries.size()))
-                .containsExactly(new Entry.Gap(17), new Entry.End(31));
+                .containsExactly(new RecordingEntry.Gap(17), new RecordingEntry.End(31));
     }
 
     @Test
@@ -211,7 +211,7 @@ class EntryCodecTest {
         encoder.input(new Input.Tick(), 0);
         write(encoder.result(effects, 0, null), bytes);
         EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(bytes.toByteArray()), "it", KeyFinder.NONE);
-        Entry.Handled handled = (Entry.Handled) decoder.next();
+        RecordingEntry.Handled handled = (RecordingEntry.Handled) decoder.next();
         assertThat(handled.result().effects()).hasSize(3);
         assertThat(decoder.membershipEvents()).containsExactly(failed, rejoined);
     }
@@ -279,7 +279,8 @@ class EntryCodecTest {
                 List.of(new KnownPeer("peer", V6)),
                 ProtocolSettings.DEFAULT,
                 TransportSettings.DEFAULT);
-        Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, EntryEncoder.settings(original));
+        RecordingEntry.Header header =
+                new RecordingEntry.Header("node", "name", 1, 0, 0, 0, 0, EntryEncoder.settings(original));
         NodeSettings decoded = EntryDecoder.settings(header, NodeSettings.class, KeyFinder.among(List.of(key)));
         assertThat(decoded.keys().fingerprints()).isEqualTo(original.keys().fingerprints());
         assertThat(decoded.membership()).isEqualTo(original.membership());
@@ -299,7 +300,8 @@ class EntryCodecTest {
             write(encoder.result(NO_EFFECTS, 0, null), bytes);
         }
         assertThat(read(bytes.toByteArray()))
-                .allSatisfy(entry -> assertThat(((Input.CommandReceived) ((Entry.Handled) entry).input()).command())
+                .allSatisfy(entry -> assertThat(
+                                ((Input.CommandReceived) ((RecordingEntry.Handled) entry).input()).command())
                         .isInstanceOf(Unrecordable.class));
     }
 

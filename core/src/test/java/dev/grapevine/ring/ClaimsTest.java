@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
-import dev.grapevine.ring.Coordination.Goal;
+import dev.grapevine.ring.OwnershipStrategy.Goal;
 import dev.grapevine.ring.RingMessage.Claim;
 import dev.grapevine.ring.RingMessage.Grant;
 import dev.grapevine.swim.Members;
@@ -18,7 +18,7 @@ class ClaimsTest {
     private static final long STEP_NANOS = 100_000_000;
 
     private final FixedContext context = new FixedContext();
-    private final PeerCoordination coordination = new PeerCoordination(new Holdings());
+    private final ClaimOwnership ownership = new ClaimOwnership(new Holdings());
     private RingMembers members = RingMembers.NONE;
     private int weight = 1;
 
@@ -31,7 +31,7 @@ class ClaimsTest {
 
     private void advance() {
         context.nowNanos += STEP_NANOS;
-        coordination.advance(new Goal(weight, 0), members, context);
+        ownership.advance(new Goal(weight, 0), members, context);
     }
 
     private void update(Member member) {
@@ -41,7 +41,7 @@ class ClaimsTest {
     }
 
     private void receive(int from, RingMessage.Body message) {
-        coordination.onMessage(Members.address(from), message, context);
+        ownership.onMessage(Members.address(from), message, context);
         advance();
     }
 
@@ -57,9 +57,9 @@ class ClaimsTest {
         weight = 2;
         update(FixedContext.participant(1, 0, weight));
         grantLastClaim(3);
-        assertThat(coordination.isStable()).isFalse();
+        assertThat(ownership.isStable()).isFalse();
         grantLastClaim(2);
-        assertThat(coordination.isStable()).isTrue();
+        assertThat(ownership.isStable()).isTrue();
     }
 
     @Test
@@ -78,9 +78,9 @@ class ClaimsTest {
     void theWarningAboutAMissingGrantOutlastsAChangeThatMovesNoKeys() {
         grantLastClaim(2);
         for (int step = 0; step < 50; step++) advance();
-        assertThat(coordination.warning()).endsWith(": n3");
+        assertThat(ownership.warning()).endsWith(": n3");
         update(context.member("n2").withStatus(Status.ALIVE, 1));
-        assertThat(coordination.warning()).endsWith(": n3");
+        assertThat(ownership.warning()).endsWith(": n3");
     }
 
     @Test
@@ -97,10 +97,10 @@ class ClaimsTest {
     @Test
     void grantsThatArriveTogetherShareOneAssignment() {
         long claim = context.sent(Claim.class).getLast().id();
-        coordination.onMessage(Members.address(2), new Grant("n2", 1000, claim, true, Slots.NONE), context);
-        assertThat(coordination.nextDeadlineNanos()).isGreaterThan(context.nowNanos);
-        coordination.onMessage(Members.address(3), new Grant("n3", 1000, claim, true, Slots.NONE), context);
-        assertThat(coordination.nextDeadlineNanos()).isEqualTo(context.nowNanos);
+        ownership.onMessage(Members.address(2), new Grant("n2", 1000, claim, true, Slots.NONE), context);
+        assertThat(ownership.nextDeadlineNanos()).isGreaterThan(context.nowNanos);
+        ownership.onMessage(Members.address(3), new Grant("n3", 1000, claim, true, Slots.NONE), context);
+        assertThat(ownership.nextDeadlineNanos()).isEqualTo(context.nowNanos);
     }
 
     @Test

@@ -16,7 +16,7 @@ class LeaseGrantsTest {
     private static final Process C = new Process("c", 3);
 
     private final FixedContext context = new FixedContext();
-    private final Lease lease = new Lease(LeaseTime.DEFAULT, 0);
+    private final MemberLease lease = new MemberLease(LeaseTime.DEFAULT, 0);
 
     private static Configuration configuration(long epoch, long votersEpoch, Process... voters) {
         return new Configuration(epoch, 1, votersEpoch, 3, List.of(voters), "", List.of(), Configuration.ANYONE);
@@ -43,7 +43,7 @@ class LeaseGrantsTest {
     }
 
     @Test
-    void aVoterThatKeepsItsSeatStaysReachable() {
+    void aVoterThatKeepsItsVoteStaysReachable() {
         grantsAddUpAcross(configuration(2, 2, A, B, new Process("d", 4)));
         assertThat(lease.reachesQuorum(0)).isTrue();
     }

@@ -29,7 +29,7 @@ class ProposerTest {
         Voter voter = new Voter(101);
         voter.onConfiguration(configuration, 0);
         context.nowNanos = LeaseTime.DEFAULT.promiseNanos();
-        Lease lease = new Lease(LeaseTime.DEFAULT, 1);
+        MemberLease lease = new MemberLease(LeaseTime.DEFAULT, 1);
         lease.onConfiguration(configuration);
         int round = lease.startRound(context);
         for (int id = 100; id <= 102; id++) {

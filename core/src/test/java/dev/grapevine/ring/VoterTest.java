@@ -35,7 +35,7 @@ class VoterTest {
     }
 
     @BeforeEach
-    void takeASeat() {
+    void becomeAVoter() {
         voter.onConfiguration(configuration(1, 1, List.of(A, B), A, B, C), 0);
     }
 

@@ -41,7 +41,7 @@ class DegradedNodeTest {
     }
 
     private List<Effect> receive(int from, Message message) {
-        return handle(new Input.Received(Route.datagram(address(from)), message));
+        return handle(new Input.Received(ReturnAddress.datagram(address(from)), message));
     }
 
     private List<Effect> runUntil(long nanos) {
@@ -266,7 +266,7 @@ class DegradedNodeTest {
             now = Math.max(now, node.nextDeadlineNanos());
             for (Effect effect : handle(new Input.Tick()))
                 for (int id = 6; id > 6 - nackedMembers; id--)
-                    if (effect instanceof Effect.Send(Route to, Message.PingRequest request)
+                    if (effect instanceof Effect.Send(ReturnAddress to, Message.PingRequest request)
                             && request.address().equals(address(id)))
                         handle(new Input.Received(to, new Message.Nack(request.sequence())));
         }
@@ -278,7 +278,7 @@ class DegradedNodeTest {
         while (node.nextDeadlineNanos() <= nanos) {
             now = Math.max(now, node.nextDeadlineNanos());
             for (Effect effect : handle(new Input.Tick()))
-                if (effect instanceof Effect.Send(Route to, Message.Ping ping)
+                if (effect instanceof Effect.Send(ReturnAddress to, Message.Ping ping)
                         && node.members().stream()
                                 .anyMatch(member ->
                                         member.isLive() && member.address().equals(to.address())))

@@ -54,7 +54,7 @@ final class DrivenNode {
     }
 
     void receive(Address from, Message message) {
-        handle(new Input.Received(Route.datagram(from), message));
+        handle(new Input.Received(ReturnAddress.datagram(from), message));
     }
 
     void command(MemberCommand command) {
@@ -66,7 +66,7 @@ final class DrivenNode {
         membership.handle(input, nowNanos, output);
         effects.addAll(output);
         for (Effect effect : output)
-            if (effect instanceof Effect.Send(Route to, Message.Ping ping) && !silent.contains(to.address()))
+            if (effect instanceof Effect.Send(ReturnAddress to, Message.Ping ping) && !silent.contains(to.address()))
                 receive(to.address(), new Message.Ack(ping.sequence(), 0));
     }
 

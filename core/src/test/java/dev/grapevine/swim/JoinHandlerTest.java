@@ -40,7 +40,9 @@ class JoinHandlerTest {
     }
 
     private List<Effect> join(int id) {
-        return handle(seed, new Input.Received(Route.datagram(address(id)), new Message.Join(member(id), address(0))));
+        return handle(
+                seed,
+                new Input.Received(ReturnAddress.datagram(address(id)), new Message.Join(member(id), address(0))));
     }
 
     private List<Effect> tick() {
@@ -51,7 +53,7 @@ class JoinHandlerTest {
     private static <T extends Message> Map<Address, T> sent(List<Effect> effects, Class<T> type) {
         Map<Address, T> found = new LinkedHashMap<>();
         for (Effect effect : effects) {
-            if (effect instanceof Effect.Send(Route to, Message message) && type.isInstance(message))
+            if (effect instanceof Effect.Send(ReturnAddress to, Message message) && type.isInstance(message))
                 found.put(to.address(), type.cast(message));
             if (effect instanceof Effect.SendByStream(Address to, int sequence, Message message, long timeout)
                     && type.isInstance(message)) found.put(to, type.cast(message));
@@ -61,7 +63,9 @@ class JoinHandlerTest {
 
     private void addMembers(int from, int to) {
         for (int id = from; id <= to; id++)
-            handle(seed, new Input.Received(Route.datagram(address(id)), new Message.Update.Alive(member(id), 0)));
+            handle(
+                    seed,
+                    new Input.Received(ReturnAddress.datagram(address(id)), new Message.Update.Alive(member(id), 0)));
     }
 
     @Test
@@ -150,7 +154,7 @@ class JoinHandlerTest {
     void anOldAnnouncementIsNotForwarded() {
         addMembers(1, 9);
         Input received = new Input.Received(
-                Route.datagram(address(1)),
+                ReturnAddress.datagram(address(1)),
                 new Message.Announce(
                         0, 0, -1, Message.Announce.Kind.JOINED_SINGLY, List.of(member(3), member(30)), List.of()));
         assertThat(sent(handle(seed, received), Message.Announce.class)).hasSize(8);
@@ -166,7 +170,7 @@ class JoinHandlerTest {
         for (int id = 1; id <= 9; id++) {
             long hash = MemberHashes.hash(member(id).name());
             Input received = new Input.Received(
-                    Route.datagram(address(1)),
+                    ReturnAddress.datagram(address(1)),
                     new Message.Announce(
                             0, hash - 1, hash, Message.Announce.Kind.JOINED_SINGLY, List.of(member(30)), List.of()));
             assertThat(sent(handle(seed, received), Message.Announce.class)).hasSize(1);
@@ -176,8 +180,10 @@ class JoinHandlerTest {
     @Test
     void aJoinOverTcpGetsTheWholeTable() {
         for (int id = 1; id <= 200; id++)
-            handle(seed, new Input.Received(Route.datagram(address(id)), new Message.Update.Alive(member(id), 0)));
-        Route stream = new Route(address(999), -7);
+            handle(
+                    seed,
+                    new Input.Received(ReturnAddress.datagram(address(id)), new Message.Update.Alive(member(id), 0)));
+        ReturnAddress stream = new ReturnAddress(address(999), -7);
         List<Effect> effects = handle(seed, new Input.Received(stream, new Message.Join(member(300), address(0))));
         Message.Announce announcement = sent(effects, Message.Announce.class).get(address(999));
         assertThat(announcement.others()).hasSize(201);
@@ -192,12 +198,12 @@ class JoinHandlerTest {
                 joiner,
                 new Input.CommandReceived(
                         new MemberCommand.SetListenAddresses(List.of(bridge, reachable), List.of(bridge))));
-        Route stream = new Route(reachable.withPort(50_000), -7);
+        ReturnAddress stream = new ReturnAddress(reachable.withPort(50_000), -7);
         List<Effect> replies = handle(seed, new Input.Received(stream, new Message.Join(joiner.self(), address(0))));
         handle(
                 joiner,
                 new Input.Received(
-                        new Route(address(0), 1),
+                        new ReturnAddress(address(0), 1),
                         sent(replies, Message.ObservedAddress.class).get(stream.address())));
         assertThat(joiner.self().addresses()).containsExactly(reachable);
     }
@@ -208,7 +214,7 @@ class JoinHandlerTest {
         handle(
                 seed,
                 new Input.Received(
-                        Route.datagram(address(1)),
+                        ReturnAddress.datagram(address(1)),
                         new Message.Announce(
                                 0, 0, -1, Message.Announce.Kind.JOINED, List.of(failed), List.of(failed))));
         assertThat(seed.liveMembers()).isEqualTo(1);
@@ -216,7 +222,7 @@ class JoinHandlerTest {
 
     @Test
     void anAnnouncementOverTcpIsAckedOnItsStream() {
-        Route stream = new Route(address(9), -3);
+        ReturnAddress stream = new ReturnAddress(address(9), -3);
         List<Effect> effects = handle(
                 seed,
                 new Input.Received(
@@ -267,7 +273,7 @@ class JoinHandlerTest {
                     (Message.Announce) (stream != null ? stream.message() : ((Effect.Send) packet[2]).message());
             if (!message.others().isEmpty())
                 senders.computeIfAbsent(to, key -> new LinkedHashSet<>()).add(from);
-            Route route = stream != null ? new Route(from, -1) : Route.datagram(from);
+            ReturnAddress route = stream != null ? new ReturnAddress(from, -1) : ReturnAddress.datagram(from);
             enqueue(handle(node, new Input.Received(route, message)), inFlight, to);
             if (!inFlight.isEmpty()) continue;
             now += LAN.gossipIntervalNanos() / 8;
@@ -298,7 +304,8 @@ class JoinHandlerTest {
         assertThat(sent(tick(), Message.Announce.class))
                 .as("a flat tree, since each hop is slow")
                 .hasSize(8);
-        Input retry = new Input.Received(new Route(address(3), 1, true), new Message.Join(member(3), address(0)));
+        Input retry =
+                new Input.Received(new ReturnAddress(address(3), 1, true), new Message.Join(member(3), address(0)));
         assertThat(sent(handle(seed, retry), Message.Announce.class)).isEmpty();
         now += 3 * LAN.seedRetryNanos();
         assertThat(sent(handle(seed, retry), Message.Announce.class)).containsOnlyKeys(address(3));

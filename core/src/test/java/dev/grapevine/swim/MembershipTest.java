@@ -48,7 +48,7 @@ class MembershipTest {
     }
 
     private List<Effect> receive(int from, Message message) {
-        return handle(new Input.Received(Route.datagram(address(from)), message));
+        return handle(new Input.Received(ReturnAddress.datagram(address(from)), message));
     }
 
     /** Runs the node tick by tick until time {@code nanos}, and returns all effects. */
@@ -67,13 +67,13 @@ class MembershipTest {
     }
 
     private static Effect send(int to, Message message) {
-        return new Effect.Send(Route.datagram(address(to)), message);
+        return new Effect.Send(ReturnAddress.datagram(address(to)), message);
     }
 
     private static <T> List<T> messages(List<Effect> effects, Class<T> type) {
         List<T> found = new ArrayList<>();
         for (Effect effect : effects)
-            if (effect instanceof Effect.Send(Route to, Message message) && type.isInstance(message))
+            if (effect instanceof Effect.Send(ReturnAddress to, Message message) && type.isInstance(message))
                 found.add(type.cast(message));
         return found;
     }
@@ -117,7 +117,7 @@ class MembershipTest {
 
     private static Effect findPing(List<Effect> effects, int target) {
         for (Effect effect : effects)
-            if (effect instanceof Effect.Send(Route to, Message.Ping ping)
+            if (effect instanceof Effect.Send(ReturnAddress to, Message.Ping ping)
                     && to.address().equals(address(target))) return effect;
         throw new AssertionError("no ping to n" + target + " among " + effects);
     }
@@ -178,10 +178,12 @@ class MembershipTest {
             List<Effect> step = runUntil(now + 10 * MS);
             all.addAll(step);
             for (Effect effect : step) {
-                if (effect instanceof Effect.Send(Route to, Message.Ping(int sequence, int tag, int digest))
+                if (effect instanceof Effect.Send(ReturnAddress to, Message.Ping(int sequence, int tag, int digest))
                         && !to.address().equals(address(1)))
                     handle(new Input.Received(to, new Message.Ack(sequence, node.digest())));
-                if (effect instanceof Effect.Send(Route to, Message.PingRequest(int sequence, int tag, Address target)))
+                if (effect
+                        instanceof
+                        Effect.Send(ReturnAddress to, Message.PingRequest(int sequence, int tag, Address target)))
                     handle(new Input.Received(to, new Message.Nack(sequence)));
                 if (effect instanceof Effect.SendByStream(Address to, int sequence, Message message, long timeout)) {
                     all.addAll(handle(new Input.StreamFailed(to, sequence, CloseReason.REFUSED)));
@@ -294,10 +296,10 @@ class MembershipTest {
             List<Effect> step = runUntil(Math.min(nanos, now + MS));
             all.addAll(step);
             for (Effect effect : step)
-                if (effect instanceof Effect.Send(Route to, Message.Ping(int sequence, int tag, int digest))
+                if (effect instanceof Effect.Send(ReturnAddress to, Message.Ping(int sequence, int tag, int digest))
                         && !to.address().equals(address(1)))
                     handle(new Input.Received(to, new Message.Ack(sequence, node.digest())));
-                else if (effect instanceof Effect.Send(Route to, Message.PingRequest request))
+                else if (effect instanceof Effect.Send(ReturnAddress to, Message.PingRequest request))
                     all.addAll(handle(new Input.Received(to, new Message.Nack(request.sequence()))));
         }
         return all;
@@ -405,7 +407,7 @@ class MembershipTest {
 
     private static List<Effect> receive(Membership node, long now, int from, Message message) {
         List<Effect> replies = new ArrayList<>();
-        node.handle(new Input.Received(Route.datagram(address(from)), message), now, replies);
+        node.handle(new Input.Received(ReturnAddress.datagram(address(from)), message), now, replies);
         return replies;
     }
 
@@ -801,7 +803,7 @@ class MembershipTest {
         List<Effect> step = runUntil(now + MS);
         all.addAll(step);
         for (Effect effect : step) {
-            if (!(effect instanceof Effect.Send(Route to, Message message))) continue;
+            if (!(effect instanceof Effect.Send(ReturnAddress to, Message message))) continue;
             int id = (int) (to.address().low() & 0xFF);
             if (id >= first && id <= last) continue;
             if (message instanceof Message.Ping ping)
@@ -910,9 +912,10 @@ class MembershipTest {
         handle(new Input.CommandReceived(
                 new MemberCommand.Join(List.of("127.0.1.1:7000", address(5).toString()))));
         assertThat(node.isJoining()).isTrue();
-        handle(new Input.Received(Route.datagram(Address.loopback(7000)), new Message.Join(member(0), address(0))));
+        handle(new Input.Received(
+                ReturnAddress.datagram(Address.loopback(7000)), new Message.Join(member(0), address(0))));
         assertThat(node.isJoining()).as("the other seed may be a real member").isTrue();
-        handle(new Input.Received(Route.datagram(address(5)), new Message.Join(member(0), address(0))));
+        handle(new Input.Received(ReturnAddress.datagram(address(5)), new Message.Join(member(0), address(0))));
         assertThat(node.isJoining()).isFalse();
     }
 

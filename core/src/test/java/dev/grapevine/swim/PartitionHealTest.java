@@ -30,7 +30,7 @@ class PartitionHealTest {
     private long now = MS;
 
     private List<Effect> receive(int from, Message message) {
-        return handle(new Input.Received(Route.datagram(address(from)), message));
+        return handle(new Input.Received(ReturnAddress.datagram(address(from)), message));
     }
 
     private List<Effect> handle(Input input) {
@@ -59,7 +59,7 @@ class PartitionHealTest {
     private static <T extends Message> Map<Address, T> sent(List<Effect> effects, Class<T> type) {
         Map<Address, T> found = new LinkedHashMap<>();
         for (Effect effect : effects)
-            if (effect instanceof Effect.Send(Route to, Message message) && type.isInstance(message))
+            if (effect instanceof Effect.Send(ReturnAddress to, Message message) && type.isInstance(message))
                 found.put(to.address(), type.cast(message));
         return found;
     }

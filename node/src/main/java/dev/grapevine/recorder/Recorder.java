@@ -3,8 +3,8 @@ package dev.grapevine.recorder;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryEncoder;
+import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.runtime.WorkerPool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -93,7 +93,7 @@ public final class Recorder implements AutoCloseable {
             long seed,
             Record machineSettings,
             Consumer<Runnable> writer) {
-        Entry.Header header = new Entry.Header(
+        RecordingEntry.Header header = new RecordingEntry.Header(
                 machine,
                 name,
                 new SecureRandom().nextLong(),

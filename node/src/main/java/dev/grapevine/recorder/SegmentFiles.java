@@ -1,7 +1,7 @@
 package dev.grapevine.recorder;
 
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryEncoder;
+import dev.grapevine.recording.RecordingEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -29,7 +29,7 @@ final class SegmentFiles {
     private record Segment(Path file, long bytes) {}
 
     private final Path folder;
-    private final Entry.Header first;
+    private final RecordingEntry.Header first;
     private final long maxBytes;
     private final long segmentBytes;
     private final EntryEncoder encoder = new EntryEncoder();
@@ -40,7 +40,7 @@ final class SegmentFiles {
     private long sizeBytes;
     private int segments;
 
-    private SegmentFiles(Path folder, Entry.Header first, long maxBytes) {
+    private SegmentFiles(Path folder, RecordingEntry.Header first, long maxBytes) {
         this.folder = folder;
         this.first = first;
         this.maxBytes = maxBytes;
@@ -51,7 +51,7 @@ final class SegmentFiles {
     /**
      * Creates the directory for a new recording, and deletes older recordings of this node that exceed the size limit.
      */
-    static SegmentFiles open(RecorderSettings settings, Entry.Header first) throws IOException {
+    static SegmentFiles open(RecorderSettings settings, RecordingEntry.Header first) throws IOException {
         String name = fileName(first.name());
         Files.createDirectories(settings.directory(), ownerOnly(settings.directory(), "rwx------"));
         deleteOldRecordings(settings, name);
@@ -106,7 +106,7 @@ final class SegmentFiles {
                 ownerOnly(folder, "rw-------"));
         sizeBytes = 0;
         append(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).flip());
-        append(encoder.header(new Entry.Header(
+        append(encoder.header(new RecordingEntry.Header(
                 first.machine(),
                 first.name(),
                 first.recording(),

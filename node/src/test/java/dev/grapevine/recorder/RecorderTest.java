@@ -9,9 +9,9 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryDecoder;
 import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.recording.Unrecordable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -80,12 +80,12 @@ class RecorderTest {
         }
     }
 
-    private static List<Entry> read(Path folder) throws IOException {
-        List<Entry> entries = new ArrayList<>();
+    private static List<RecordingEntry> read(Path folder) throws IOException {
+        List<RecordingEntry> entries = new ArrayList<>();
         for (Path file : segments(folder)) {
             EntryDecoder decoder =
                     new EntryDecoder(ByteBuffer.wrap(Files.readAllBytes(file)), file.toString(), KeyFinder.NONE);
-            for (Entry entry; (entry = decoder.next()) != null; ) entries.add(entry);
+            for (RecordingEntry entry; (entry = decoder.next()) != null; ) entries.add(entry);
             assertThat(decoder.tornBytes()).isZero();
         }
         return entries;
@@ -98,20 +98,20 @@ class RecorderTest {
         datagrams(machine, 3, 5);
         deliver(machine, new Input.Paused(17), 100);
         recorder.close();
-        List<Entry> entries = read(recorder.folder());
+        List<RecordingEntry> entries = read(recorder.folder());
         assertThat(entries).hasSize(6);
-        Entry.Header header = (Entry.Header) entries.getFirst();
+        RecordingEntry.Header header = (RecordingEntry.Header) entries.getFirst();
         assertThat(header.name()).isEqualTo("a node/ü");
         assertThat(header.seed()).isEqualTo(42);
         assertThat(EntryDecoder.settings(header, Settings.class, KeyFinder.NONE))
                 .isEqualTo(new Settings("word", 3));
-        Entry.Handled second = (Entry.Handled) entries.get(2);
+        RecordingEntry.Handled second = (RecordingEntry.Handled) entries.get(2);
         assertThat(second.nowNanos()).isEqualTo(1);
         assertThat(second.input()).isEqualTo(new Input.Datagram(PEER, ByteBuffer.wrap(new byte[] {1, 0, 0, 0, 0})));
         assertThat(second.result().effects()).hasSize(1);
         assertThat(second.result().nextDeadlineNanos()).isEqualTo(7);
-        assertThat(((Entry.Handled) entries.get(4)).input()).isEqualTo(new Input.Paused(17));
-        assertThat(entries.getLast()).isEqualTo(new Entry.End(4));
+        assertThat(((RecordingEntry.Handled) entries.get(4)).input()).isEqualTo(new Input.Paused(17));
+        assertThat(entries.getLast()).isEqualTo(new RecordingEntry.End(4));
         assertThat(recorder.lostInputs()).isZero();
     }
 
@@ -122,8 +122,8 @@ class RecorderTest {
         deliver(machine, new Input.CommandReceived(1, new Ask(new Thread())), 0);
         deliver(machine, new Input.CommandReceived(2, new Ask(List.of(1L, 2L))), 1);
         recorder.close();
-        List<Entry> entries = read(recorder.folder());
-        Entry.Handled first = (Entry.Handled) entries.get(1);
+        List<RecordingEntry> entries = read(recorder.folder());
+        RecordingEntry.Handled first = (RecordingEntry.Handled) entries.get(1);
         assertThat(((Input.CommandReceived) first.input()).command())
                 .isEqualTo(new Unrecordable(Ask.class.getName(), "unsupported type: java.lang.Thread"));
         assertThat(first.result().effects()).hasSize(1);
@@ -136,7 +136,8 @@ class RecorderTest {
         assertThatThrownBy(() -> deliver(machine, new Input.CommandReceived(1, new Ask("text")), 0))
                 .hasMessage("no texts");
         recorder.close();
-        Entry.Handled handled = (Entry.Handled) read(recorder.folder()).get(1);
+        RecordingEntry.Handled handled =
+                (RecordingEntry.Handled) read(recorder.folder()).get(1);
         assertThat(handled.input()).isEqualTo(new Input.CommandReceived(1, new Ask("text")));
         assertThat(handled.result().thrown()).isEqualTo(IllegalArgumentException.class.getName());
     }
@@ -157,15 +158,15 @@ class RecorderTest {
         assertThat(bytes).isBetween(RecorderSettings.MIN_BYTES * 3 / 4, RecorderSettings.MIN_BYTES);
         long number = -1;
         long first = -1;
-        for (Entry entry : read(recorder.folder())) {
+        for (RecordingEntry entry : read(recorder.folder())) {
             switch (entry) {
-                case Entry.Header header -> {
+                case RecordingEntry.Header header -> {
                     if (number < 0) first = number = header.firstInput();
                     assertThat(header.firstInput()).isEqualTo(number);
                 }
-                case Entry.Handled handled -> number++;
-                case Entry.Gap(long count) -> number += count;
-                case Entry.End(long inputs) -> assertThat(inputs).isEqualTo(number);
+                case RecordingEntry.Handled handled -> number++;
+                case RecordingEntry.Gap(long count) -> number += count;
+                case RecordingEntry.End(long inputs) -> assertThat(inputs).isEqualTo(number);
             }
         }
         assertThat(first).isBetween(2_500L, 4_000L);
@@ -191,15 +192,16 @@ class RecorderTest {
         closer.join();
         long number = 0;
         long missing = 0;
-        for (Entry entry : read(recorder.folder())) {
+        for (RecordingEntry entry : read(recorder.folder())) {
             switch (entry) {
-                case Entry.Header header -> assertThat(header.firstInput()).isEqualTo(number);
-                case Entry.Handled handled -> number++;
-                case Entry.Gap(long count) -> {
+                case RecordingEntry.Header header ->
+                    assertThat(header.firstInput()).isEqualTo(number);
+                case RecordingEntry.Handled handled -> number++;
+                case RecordingEntry.Gap(long count) -> {
                     number += count;
                     missing += count;
                 }
-                case Entry.End(long inputs) -> assertThat(inputs).isEqualTo(number);
+                case RecordingEntry.End(long inputs) -> assertThat(inputs).isEqualTo(number);
             }
         }
         assertThat(number).isEqualTo(5_100);

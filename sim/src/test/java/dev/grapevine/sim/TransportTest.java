@@ -74,7 +74,7 @@ class TransportTest {
         network.partition(new Partition.OneWay(first, second)).partition(new Partition.OneWay(second, first));
     }
 
-    // ---- carriers
+    // ---- routes
 
     @Test
     void aSoundPathTakesUdpAloneAndCostsNothingWhenIdle() {

@@ -63,7 +63,7 @@ final class NextRelease {
                 "new Summary(visited, f.i32(content), versions(recent, f))",
                 "Added.field(\"state-field\", f, $0)");
         edit(
-                "coordination/engine/Message",
+                "coordination/engine/GroupMessage",
                 "new Granted(f.varint(id), f.varint(token))",
                 "Added.field(\"lock-field\", f, $0)");
     }
@@ -82,19 +82,22 @@ final class NextRelease {
                 "case Diagnosis message ->",
                 "case SyncMessage.New message -> Added.print(\"found sync-message\"); $0");
 
-        edit("coordination/engine/Frame", "new Message.Unknown());", "new Message.Unknown(), new Message.New());");
         edit(
-                "coordination/engine/Message",
+                "coordination/engine/Frame",
+                "new GroupMessage.Unknown());",
+                "new GroupMessage.Unknown(), new GroupMessage.New());");
+        edit(
+                "coordination/engine/GroupMessage",
                 "record Sync()",
-                "record New() implements Message { public New visitFields(Fields f) { return this; } } $0");
+                "record New() implements GroupMessage { public New visitFields(Fields f) { return this; } } $0");
         edit(
                 "coordination/engine/GroupMachine",
                 "lockTable.onAcquire(from, acquire);",
-                "{ if (!from.equals(group.self)) group.send(from, new Message.New()); $0 }");
+                "{ if (!from.equals(group.self)) group.send(from, new GroupMessage.New()); $0 }");
         edit(
                 "coordination/engine/GroupMachine",
-                "case Message.Unknown",
-                "case Message.New added -> Added.print(\"found coordination-message\"); $0");
+                "case GroupMessage.Unknown",
+                "case GroupMessage.New added -> Added.print(\"found coordination-message\"); $0");
     }
 
     private void addToDisk() throws IOException {

@@ -78,7 +78,7 @@ class ManyTopicsTest {
     }
 
     @GrapevineTest(nodes = 30, seeds = 2)
-    void onlySubscribersAndTheirRelaysReceiveATopic(SimulatedCluster cluster) {
+    void onlySubscribersAndTheirAncestorsReceiveATopic(SimulatedCluster cluster) {
         List<Long> received = new ArrayList<>();
         Subscription subscription = topic(cluster.node(17), "t").onMessage(message -> received.add(message.sequence()));
         buildTree(cluster);

@@ -23,7 +23,7 @@ class RingInvariantsTest {
     }
 
     @GrapevineTest(nodes = 30, seeds = 2)
-    void alsoIfRenewalsAreRelayed(SimulatedCluster cluster) {
+    void alsoIfRenewalsAreBatched(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).tags(Map.of("zone", "z" + index % 2)));
         search(cluster);
     }

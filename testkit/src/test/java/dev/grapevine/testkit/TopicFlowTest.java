@@ -253,21 +253,21 @@ class TopicFlowTest {
     }
 
     @GrapevineTest(nodes = 12, seeds = 4)
-    void aMemberThatPausesOrARelayThatDiesCostsNoMessage(SimulatedCluster cluster) {
+    void aMemberThatPausesOrAParentThatDiesCostsNoMessage(SimulatedCluster cluster) {
         List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, SMALL_HEAP));
         new Publisher(cluster, 0, 10_000, KIB);
         cluster.runUntil(() -> subscribers.getFirst().received > 2_000, CUT_OFF);
-        int relay = IntStream.range(1, cluster.size())
+        int parent = IntStream.range(1, cluster.size())
                 .boxed()
                 .max(Comparator.comparing(node -> cluster.node(node).metrics().get("topic_payloads_out")))
                 .orElseThrow();
-        cluster.pause(relay);
+        cluster.pause(parent);
         cluster.runFor(Duration.ofSeconds(2));
-        cluster.resume(relay);
+        cluster.resume(parent);
         cluster.runUntil(() -> subscribers.getFirst().received > 6_000, CUT_OFF);
-        if (cluster.random().nextBoolean()) cluster.powerOff(relay);
-        else cluster.crash(relay); // detected at once, so nobody waits for it while its children are orphans
-        subscribers.remove(relay);
+        if (cluster.random().nextBoolean()) cluster.powerOff(parent);
+        else cluster.crash(parent); // detected at once, so nobody waits for it while its children are orphans
+        subscribers.remove(parent);
         awaitAll(cluster, subscribers, 10_000, CUT_OFF.multipliedBy(2));
     }
 

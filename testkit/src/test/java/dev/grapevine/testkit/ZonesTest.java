@@ -81,7 +81,7 @@ class ZonesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {900, 50_000})
-    void writesGetAroundDeadRelaysBeforeTheyAreDeclaredFailed(int bytes) {
+    void writesGetAroundDeadGatewaysBeforeTheyAreDeclaredFailed(int bytes) {
         Set<Address> receivers = new HashSet<>();
         cluster.simulation().onEvent(new Observer() {
             @Override

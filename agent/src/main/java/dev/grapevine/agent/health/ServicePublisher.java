@@ -82,12 +82,12 @@ final class ServicePublisher {
     }
 
     synchronized void publishNodeChecks(List<Check> checks) {
-        Service carrier = Service.named(node);
-        for (Check check : checks) carrier = carrier.with(check);
-        List<Check> fitted = fit(carrier).checks();
+        Service asService = Service.named(node);
+        for (Check check : checks) asService = asService.with(check);
+        List<Check> fitted = fit(asService).checks();
         if (fitted.equals(nodeChecks)) return;
-        if (nodeChecks != null && Health.of(nodeChecks) != carrier.health())
-            LOG.info("node {} is {}", node, carrier.health());
+        if (nodeChecks != null && Health.of(nodeChecks) != asService.health())
+            LOG.info("node {} is {}", node, asService.health());
         nodeChecks = fitted;
         warnOnFailure("the node's checks", () -> registry.setNodeChecks(fitted));
     }

@@ -313,7 +313,7 @@ public final class DemoCommand implements Callable<Integer> {
                         .mapToDouble(Delivery::millis)
                         .max()
                         .orElse(0);
-        long relayed = sorted.stream().filter(delivery -> delivery.hop() > 0).count();
+        long received = sorted.stream().filter(delivery -> delivery.hop() > 0).count();
         List<DemoResult.Failure> failures = new ArrayList<>();
         crashes.forEach(
                 (node, crash) -> failures.add(new DemoResult.Failure(node, crash.detectedMillis, crash.evidence)));
@@ -333,7 +333,7 @@ public final class DemoCommand implements Callable<Integer> {
                 expected == null ? null : Numbers.round(expected),
                 datagrams,
                 bytes,
-                relayed == 0 ? null : Numbers.round((double) payloads / relayed),
+                received == 0 ? null : Numbers.round((double) payloads / received),
                 sorted,
                 failures);
     }

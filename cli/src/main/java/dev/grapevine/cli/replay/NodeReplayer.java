@@ -6,8 +6,8 @@ import dev.grapevine.core.Input;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.sim.replay.Divergence;
 import dev.grapevine.sim.replay.NodeReplay;
 import dev.grapevine.sim.replay.Recording;
@@ -66,7 +66,7 @@ final class NodeReplayer {
     private ReplayResult readWithoutReplay(long untilNanos, long startNanos) throws IOException {
         RecordedView view = new RecordedView();
         long atNanos = 0;
-        for (Entry.Handled next;
+        for (RecordingEntry.Handled next;
                 breakpoint == null && (next = recording.next()) != null && next.nowNanos() <= untilNanos; ) {
             atNanos = next.nowNanos();
             inputCounts.merge(next.input().getClass().getSimpleName(), 1L, Long::sum);

@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 /** Sends this node's requests for tokens to the owners. It needs a lease, or each side of a partition would have its own buckets. */
 public final class BucketClient {
     private final class Pending implements Runnable {
-        final Message.Take take;
+        final GroupMessage.Take take;
         final Consumer<ChargeResult> onDone;
         boolean isSent; // in this epoch
 
-        Pending(Message.Take take, Consumer<ChargeResult> onDone) {
+        Pending(GroupMessage.Take take, Consumer<ChargeResult> onDone) {
             this.take = take;
             this.onDone = onDone;
         }
@@ -50,7 +50,7 @@ public final class BucketClient {
             onDone.accept(ChargeResult.UNDECIDED);
             return;
         }
-        Pending request = new Pending(new Message.Take(group.nextId(), charge), onDone);
+        Pending request = new Pending(new GroupMessage.Take(group.nextId(), charge), onDone);
         pending.put(request.take.id(), request);
         group.after(timeoutNanos, request);
         request.send();

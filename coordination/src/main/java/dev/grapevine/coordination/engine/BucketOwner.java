@@ -12,7 +12,7 @@ import java.util.TreeMap;
 final class BucketOwner {
     private static final long MAX_DEFERRAL_NANOS = 1_000_000_000;
 
-    private record Deferred(String member, Message.Take take) {}
+    private record Deferred(String member, GroupMessage.Take take) {}
 
     private final Group group;
     private final TokenBuckets buckets;
@@ -24,20 +24,20 @@ final class BucketOwner {
         this.buckets = buckets;
     }
 
-    void onTake(String from, Message.Take take) {
+    void onTake(String from, GroupMessage.Take take) {
         if (group.barrier.ensureComplete()
                 || group.hasRetained(Charge.slotOf(take.charge().key())))
-            group.send(from, new Message.Taken(take.id(), buckets.take(take.charge(), group.nowNanos)));
+            group.send(from, new GroupMessage.Taken(take.id(), buckets.take(take.charge(), group.nowNanos)));
         else if (group.barrier.waitedNanos() < MAX_DEFERRAL_NANOS && deferred.size() < Group.MAX_REQUESTS)
             deferred.add(new Deferred(from, take));
-        else group.send(from, new Message.Taken(take.id(), ChargeResult.UNDECIDED));
+        else group.send(from, new GroupMessage.Taken(take.id(), ChargeResult.UNDECIDED));
     }
 
     void onSynced() {
         for (Deferred next; (next = deferred.poll()) != null; ) onTake(next.member, next.take);
     }
 
-    void onBuckets(Message.Buckets message) {
+    void onBuckets(GroupMessage.Buckets message) {
         long[] words = message.words();
         for (int i = 0; i < words.length; i += TokenBuckets.WORDS)
             buckets.merge(words[i], words[i + 1], words[i + 2], group.nowNanos);
@@ -46,8 +46,8 @@ final class BucketOwner {
     /** Takes back the buckets that may not have arrived, before the channels are dropped. */
     void beforeEpoch() {
         for (Channel channel : group.channels.values())
-            for (Message message; (message = channel.unacked.poll()) != null; )
-                if (message instanceof Message.Buckets unsent) {
+            for (GroupMessage message; (message = channel.unacked.poll()) != null; )
+                if (message instanceof GroupMessage.Buckets unsent) {
                     onBuckets(unsent);
                     placedFor = List.of();
                 }
@@ -64,7 +64,7 @@ final class BucketOwner {
                     String owner = group.owner(Charge.slotOf(key));
                     if (owner.equals(group.self)) return true;
                     LongBuffer batch =
-                            batches.computeIfAbsent(owner, name -> LongBuffer.allocate(Message.Buckets.MAX_WORDS));
+                            batches.computeIfAbsent(owner, name -> LongBuffer.allocate(GroupMessage.Buckets.MAX_WORDS));
                     if (!batch.hasRemaining()) send(owner, batch);
                     batch.put(key).put(debtNanos).put(nanosPerToken);
                     return false;
@@ -74,7 +74,7 @@ final class BucketOwner {
     }
 
     private void send(String owner, LongBuffer batch) {
-        group.send(owner, new Message.Buckets(Arrays.copyOf(batch.array(), batch.position())));
+        group.send(owner, new GroupMessage.Buckets(Arrays.copyOf(batch.array(), batch.position())));
         batch.clear();
     }
 }

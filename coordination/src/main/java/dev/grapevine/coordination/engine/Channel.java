@@ -16,7 +16,7 @@ final class Channel {
     private static final long MAX_BACKOFF_NANOS = 250_000_000;
 
     final String peer;
-    final ArrayDeque<Message> unacked = new ArrayDeque<>();
+    final ArrayDeque<GroupMessage> unacked = new ArrayDeque<>();
     private final long epoch;
     private long acked;
     private long sent;
@@ -49,8 +49,8 @@ final class Channel {
     }
 
     Frame frame(long nowNanos) {
-        List<Message> messages = new ArrayList<>(Math.min(unacked.size(), Frame.MAX_MESSAGES));
-        for (Message message : unacked) {
+        List<GroupMessage> messages = new ArrayList<>(Math.min(unacked.size(), Frame.MAX_MESSAGES));
+        for (GroupMessage message : unacked) {
             if (messages.size() == Frame.MAX_MESSAGES) break;
             messages.add(message);
         }
@@ -67,7 +67,7 @@ final class Channel {
     }
 
     /** Handles a frame of this epoch, and returns the messages that are new. */
-    List<Message> onFrame(Frame frame) {
+    List<GroupMessage> onFrame(Frame frame) {
         if (frame.first > received || frame.received > acked + unacked.size()) return List.of();
         if (frame.received > acked) unansweredSinceNanos = Long.MAX_VALUE;
         failures = 0;

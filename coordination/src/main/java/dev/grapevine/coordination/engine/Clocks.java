@@ -41,13 +41,13 @@ record Clocks(SortedMap<Long, Integer> counts) {
         SortedMap<Long, Integer> visited = new TreeMap<>();
         f.deltaList(
                         List.copyOf(counts.entrySet()),
-                        Message.MAX_MEMBERS,
+                        GroupMessage.MAX_MEMBERS,
                         2,
                         Map.entry(0L, 0),
                         (bin, last) -> Map.entry(
                                 last.getKey()
                                         + f.varint(bin.getKey() - last.getKey(), 0, JobRecord.NEVER - last.getKey()),
-                                f.varint(bin.getValue().intValue(), 1, Message.MAX_MEMBERS)))
+                                f.varint(bin.getValue().intValue(), 1, GroupMessage.MAX_MEMBERS)))
                 .forEach(bin -> visited.put(bin.getKey(), bin.getValue()));
         return new Clocks(visited);
     }

@@ -1,6 +1,6 @@
 package dev.grapevine.coordination.engine;
 
-import dev.grapevine.ring.RelayTree;
+import dev.grapevine.protocol.MemberTree;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
  * Tells an owner when it has all that the members hand over at the start of an epoch. One instance serves one epoch.
  *
  * <p>In a small group an owner asks each member. In a large one that would take N² messages, so the set of members whose
- * hand-over has been acked travels up and down the tree. A silent relay needs no way around it: all must wait for it anyway.
+ * hand-over has been acked travels up and down the tree. A silent parent needs no way around it: all must wait for it anyway.
  */
 final class EpochBarrier {
     /** How often an incomplete set is passed on, which only serves to name who is missing. */
     private static final long HOP_NANOS = 250_000_000;
 
     private final Group group;
-    private final RelayTree tree;
-    private final RelayTree.@Nullable Node self; // null in a small group
+    private final MemberTree tree;
+    private final MemberTree.@Nullable Node self; // null in a small group
     private final BitSet arrived = new BitSet(); // by position
     private int count; // of those
     private long hopNanos = Long.MAX_VALUE;
@@ -39,7 +39,7 @@ final class EpochBarrier {
     boolean ensureComplete() {
         if (wantedNanos == Long.MAX_VALUE) {
             wantedNanos = group.nowNanos;
-            if (self == null) for (String member : group.view.members()) group.send(member, new Message.Sync());
+            if (self == null) for (String member : group.view.members()) group.send(member, new GroupMessage.Sync());
         }
         return isComplete();
     }
@@ -72,12 +72,12 @@ final class EpochBarrier {
     }
 
     /** The members at the top have no parent, and tell each other. */
-    private List<String> above(RelayTree.Node node) {
+    private List<String> above(MemberTree.Node node) {
         return node.depth() == 0 ? tree.top() : List.of(node.parent());
     }
 
     private void tell(List<String> members) {
-        Message message = new Message.HandedOver((BitSet) arrived.clone());
+        GroupMessage message = new GroupMessage.HandedOver((BitSet) arrived.clone());
         for (String member : members) group.send(member, message);
     }
 
@@ -99,7 +99,7 @@ final class EpochBarrier {
 
     /** Returns the members that this node waits for, but not those that are hidden behind them. */
     List<String> missing() {
-        for (RelayTree.Node node = self; node != null && node.depth() > 0; node = tree.node(node.parent()))
+        for (MemberTree.Node node = self; node != null && node.depth() > 0; node = tree.node(node.parent()))
             if (!arrived.get(tree.position(node.parent()))) return List.of(node.parent());
         List<String> missing = new ArrayList<>();
         for (int at = arrived.nextClearBit(0); at < tree.size(); at = arrived.nextClearBit(tree.end(at)))

@@ -14,30 +14,30 @@ public final class Frame implements Encodable {
     public static final Frame NONE = new Frame(0, 0, 0, List.of());
 
     /** In the order of their type tags. */
-    private static final List<Message> PROTOTYPES = List.of(
-            new Message.Sync(),
-            new Message.Synced(),
-            new Message.Acquire(0, "", Acquisition.Mode.WAIT),
-            new Message.Held(0, "", 0),
-            new Message.Release(0, ""),
-            new Message.Granted(0, 0),
-            new Message.Busy(0, "", 0),
-            new Message.Released(0),
-            new Message.Take(0, new Charge(0, 1, 1, 1)),
-            new Message.Taken(0, ChargeResult.UNDECIDED),
-            new Message.Buckets(new long[0]),
-            new Message.Copy(Register.absent("")),
-            new Message.Read(0, List.of(), List.of(), 0),
-            new Message.ReadDone(0, new BitSet(), Clocks.NONE),
-            new Message.HandedOver(new BitSet()),
-            new Message.Unknown());
+    private static final List<GroupMessage> PROTOTYPES = List.of(
+            new GroupMessage.Sync(),
+            new GroupMessage.Synced(),
+            new GroupMessage.Acquire(0, "", Acquisition.Mode.WAIT),
+            new GroupMessage.Held(0, "", 0),
+            new GroupMessage.Release(0, ""),
+            new GroupMessage.Granted(0, 0),
+            new GroupMessage.Busy(0, "", 0),
+            new GroupMessage.Released(0),
+            new GroupMessage.Take(0, new Charge(0, 1, 1, 1)),
+            new GroupMessage.Taken(0, ChargeResult.UNDECIDED),
+            new GroupMessage.Buckets(new long[0]),
+            new GroupMessage.Copy(Register.absent("")),
+            new GroupMessage.Read(0, List.of(), List.of(), 0),
+            new GroupMessage.ReadDone(0, new BitSet(), Clocks.NONE),
+            new GroupMessage.HandedOver(new BitSet()),
+            new GroupMessage.Unknown());
 
     final long epoch;
     final long first; // the sequence number of the first message
     final long received; // how many messages the sender has from the receiver
-    final List<Message> messages;
+    final List<GroupMessage> messages;
 
-    Frame(long epoch, long first, long received, List<Message> messages) {
+    Frame(long epoch, long first, long received, List<GroupMessage> messages) {
         this.epoch = epoch;
         this.first = first;
         this.received = received;
@@ -54,17 +54,17 @@ public final class Frame implements Encodable {
     }
 
     /** Visits a message after its length, so that a reader can skip what a later release adds. */
-    private static Message visit(Message message, Fields f) {
+    private static GroupMessage visit(GroupMessage message, Fields f) {
         if (!f.isReading()) {
             f.varint(1 + message.sizeBytes());
             return visitTagged(message, f);
         }
         Fields in = Fields.reader(ByteBuffer.wrap(f.bytes(new byte[0], Integer.MAX_VALUE)));
-        Message known = Fields.readKnown(() -> visitTagged(message, in));
-        return known == null ? new Message.Unknown() : known;
+        GroupMessage known = Fields.readKnown(() -> visitTagged(message, in));
+        return known == null ? new GroupMessage.Unknown() : known;
     }
 
-    private static Message visitTagged(Message message, Fields f) {
+    private static GroupMessage visitTagged(GroupMessage message, Fields f) {
         return f.typeTag(message, PROTOTYPES).visitFields(f);
     }
 }

@@ -24,7 +24,7 @@ final class Group {
     final String self;
     final Timers<Runnable> timers = new Timers<>();
     final Map<String, Channel> channels = new LinkedHashMap<>();
-    final ArrayDeque<Message> loopback = new ArrayDeque<>();
+    final ArrayDeque<GroupMessage> loopback = new ArrayDeque<>();
     final RetainedSlots retained = new RetainedSlots();
     GroupView view = GroupView.NONE;
     long nowNanos;
@@ -56,8 +56,10 @@ final class Group {
     }
 
     /** An owner need not wait for mere requests. */
-    private static boolean isState(Message message) {
-        return message instanceof Message.Held || message instanceof Message.Buckets || message instanceof Message.Copy;
+    private static boolean isState(GroupMessage message) {
+        return message instanceof GroupMessage.Held
+                || message instanceof GroupMessage.Buckets
+                || message instanceof GroupMessage.Copy;
     }
 
     /** Returns true once in an epoch, when the owners have acked it. */
@@ -111,7 +113,7 @@ final class Group {
     }
 
     /** Sends a message, unless the member is empty. Whatever matters is sent again in the next epoch. */
-    void send(String member, Message message) {
+    void send(String member, GroupMessage message) {
         if (member.equals(self)) loopback.add(message);
         else if (!member.isEmpty()) channel(member).unacked.add(message);
     }

@@ -126,34 +126,34 @@ public final class GroupMachine {
         // A peer that keeps asking and never acks would fill the memory with responses.
         if (channel.unacked.size() > 4 * Group.MAX_REQUESTS)
             frame = new Frame(frame.epoch, frame.first, frame.received, List.of());
-        for (Message message : channel.onFrame(frame)) onMessage(channel.peer, message);
+        for (GroupMessage message : channel.onFrame(frame)) onMessage(channel.peer, message);
         deliverOwn();
     }
 
     private void deliverOwn() {
-        for (Message message; (message = group.loopback.poll()) != null; ) onMessage(group.self, message);
+        for (GroupMessage message; (message = group.loopback.poll()) != null; ) onMessage(group.self, message);
     }
 
-    private void onMessage(String from, Message message) {
+    private void onMessage(String from, GroupMessage message) {
         switch (message) {
-            case Message.Take take -> bucketOwner.onTake(from, take);
-            case Message.Taken taken -> limits.onResult(taken.id(), taken.result());
-            case Message.Acquire acquire -> lockTable.onAcquire(from, acquire);
-            case Message.Granted granted -> locks.onGranted(granted);
-            case Message.Release release -> lockTable.onRelease(from, release);
-            case Message.Released released -> locks.onReleased(released.id());
-            case Message.Busy busy -> locks.onBusy(busy);
-            case Message.Held held -> lockTable.onHeld(from, held);
-            case Message.Buckets handedOver -> bucketOwner.onBuckets(handedOver);
-            case Message.Copy copy -> registers.merge(copy.register());
-            case Message.Read read -> registers.onRead(from, read);
-            case Message.ReadDone done -> registers.onReadDone(from, done);
-            case Message.Unknown unknown -> {}
-            case Message.Sync sync -> group.send(from, new Message.Synced());
-            case Message.Synced synced -> {
+            case GroupMessage.Take take -> bucketOwner.onTake(from, take);
+            case GroupMessage.Taken taken -> limits.onResult(taken.id(), taken.result());
+            case GroupMessage.Acquire acquire -> lockTable.onAcquire(from, acquire);
+            case GroupMessage.Granted granted -> locks.onGranted(granted);
+            case GroupMessage.Release release -> lockTable.onRelease(from, release);
+            case GroupMessage.Released released -> locks.onReleased(released.id());
+            case GroupMessage.Busy busy -> locks.onBusy(busy);
+            case GroupMessage.Held held -> lockTable.onHeld(from, held);
+            case GroupMessage.Buckets handedOver -> bucketOwner.onBuckets(handedOver);
+            case GroupMessage.Copy copy -> registers.merge(copy.register());
+            case GroupMessage.Read read -> registers.onRead(from, read);
+            case GroupMessage.ReadDone done -> registers.onReadDone(from, done);
+            case GroupMessage.Unknown unknown -> {}
+            case GroupMessage.Sync sync -> group.send(from, new GroupMessage.Synced());
+            case GroupMessage.Synced synced -> {
                 if (group.barrier.onSynced(from)) onBarrier();
             }
-            case Message.HandedOver(BitSet members) -> {
+            case GroupMessage.HandedOver(BitSet members) -> {
                 if (group.barrier.onHandedOver(members)) onBarrier();
             }
         }
@@ -168,7 +168,7 @@ public final class GroupMachine {
     public long end() {
         if (group.endsHandOver()) {
             registers.onHandedOver();
-            group.send(group.self, new Message.HandedOver(group.ownPosition()));
+            group.send(group.self, new GroupMessage.HandedOver(group.ownPosition()));
         }
         group.barrier.advance();
         deliverOwn();

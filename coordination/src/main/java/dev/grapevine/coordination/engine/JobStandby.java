@@ -1,7 +1,7 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.GroupView;
-import dev.grapevine.ring.RelayTree;
 import dev.grapevine.wire.Hash;
 
 /**
@@ -44,7 +44,7 @@ final class JobStandby {
     private int steps() {
         int steps = 0;
         long rank = Math.unsignedMultiplyHigh(draw, group.view.members().size());
-        for (rank /= RelayTree.MAX_FLAT; rank > 0; rank /= GROWTH) steps++;
+        for (rank /= MemberTree.MAX_FLAT; rank > 0; rank /= GROWTH) steps++;
         return steps == 0 || version().writer().equals(group.self) ? 0 : steps;
     }
 

@@ -60,9 +60,10 @@ public final class LockClient {
 
     private void announce(Acquisition acquisition) {
         if (acquisition.state != State.WAITING)
-            group.send(owner(acquisition), new Message.Held(acquisition.id, acquisition.lock, acquisition.token));
+            group.send(owner(acquisition), new GroupMessage.Held(acquisition.id, acquisition.lock, acquisition.token));
         else if (group.hasLease())
-            group.send(owner(acquisition), new Message.Acquire(acquisition.id, acquisition.lock, acquisition.mode));
+            group.send(
+                    owner(acquisition), new GroupMessage.Acquire(acquisition.id, acquisition.lock, acquisition.mode));
     }
 
     private Failure describeTimeout(Acquisition acquisition) {
@@ -92,7 +93,7 @@ public final class LockClient {
     /** Ends a hold or a wait. Returns whether it had not ended before. */
     public boolean release(Acquisition acquisition) {
         if (!forget(acquisition)) return false;
-        group.send(owner(acquisition), new Message.Release(acquisition.id, acquisition.lock));
+        group.send(owner(acquisition), new GroupMessage.Release(acquisition.id, acquisition.lock));
         return true;
     }
 
@@ -116,7 +117,7 @@ public final class LockClient {
         return acquisitions.remove(acquisition.id) != null;
     }
 
-    void onGranted(Message.Granted grant) {
+    void onGranted(GroupMessage.Granted grant) {
         Acquisition acquisition = acquisitions.get(grant.id());
         if (acquisition == null || acquisition.state != State.WAITING) return;
         group.timers.cancel(acquisition.onTimeout);
@@ -127,7 +128,7 @@ public final class LockClient {
         acquisition.listener.onGranted(acquisition);
     }
 
-    void onBusy(Message.Busy busy) {
+    void onBusy(GroupMessage.Busy busy) {
         Acquisition acquisition = acquisitions.get(busy.id());
         if (acquisition == null || acquisition.state != State.WAITING) return;
         acquisition.holder = busy.holder();
@@ -145,7 +146,7 @@ public final class LockClient {
     void onSessionEnded() {
         for (Acquisition acquisition : List.copyOf(acquisitions.values())) {
             if (acquisition.state == State.WAITING) {
-                group.send(owner(acquisition), new Message.Release(acquisition.id, acquisition.lock));
+                group.send(owner(acquisition), new GroupMessage.Release(acquisition.id, acquisition.lock));
                 acquisitions.remove(acquisition.id);
                 register(acquisition);
             } else lose(acquisition);

@@ -52,7 +52,8 @@ final class LockTable {
     private final Group group;
     private final Registers registers;
     private final Map<String, Lock> locks = new LinkedHashMap<>();
-    private final Map<Ticket, Message.Acquire> deferred = new LinkedHashMap<>(); // until the sync, or the next epoch
+    private final Map<Ticket, GroupMessage.Acquire> deferred =
+            new LinkedHashMap<>(); // until the sync, or the next epoch
     private int tickets; // in all locks
     private int grants;
 
@@ -88,7 +89,7 @@ final class LockTable {
                 >= 2L * Group.MAX_REQUESTS * group.view.members().size();
     }
 
-    void onHeld(String from, Message.Held held) {
+    void onHeld(String from, GroupMessage.Held held) {
         if (isFull()) return;
         Ticket ticket = new Ticket(from, held.id());
         Lock lock = locks.computeIfAbsent(held.lock(), Lock::new);
@@ -97,7 +98,7 @@ final class LockTable {
         tickets++;
     }
 
-    void onAcquire(String from, Message.Acquire request) {
+    void onAcquire(String from, GroupMessage.Acquire request) {
         Ticket ticket = new Ticket(from, request.id());
         if (isFull()) return;
         if (!(group.barrier.ensureComplete() || needsNoBarrier(request)) || grants == TOKENS_PER_EPOCH) {
@@ -107,7 +108,7 @@ final class LockTable {
         Lock lock = locks.computeIfAbsent(request.lock(), Lock::new);
         if (lock.removeHolds(hold -> hold.ticket.equals(ticket)) && !lock.waiters.isEmpty())
             advance(lock); // its grant was lost
-        Message.Busy status = status(lock, request.id());
+        GroupMessage.Busy status = status(lock, request.id());
         boolean takesIt = status.holder().isEmpty() && request.mode() != Acquisition.Mode.INSPECT;
         if (!takesIt) group.send(from, status);
         if (takesIt || request.mode() == Acquisition.Mode.WAIT) {
@@ -118,7 +119,7 @@ final class LockTable {
     }
 
     /** A waiter can queue behind a hold that may have ended, but the others need to know. */
-    private boolean needsNoBarrier(Message.Acquire request) {
+    private boolean needsNoBarrier(GroupMessage.Acquire request) {
         Lock lock = locks.get(request.lock());
         return group.hasRetained(Group.slotOf(request.lock()))
                 && (lock == null
@@ -126,25 +127,25 @@ final class LockTable {
                         || lock.holds.stream().allMatch(Hold::isConfirmed));
     }
 
-    private Message.Busy status(Lock lock, long id) {
+    private GroupMessage.Busy status(Lock lock, long id) {
         if (!lock.holds.isEmpty()) {
             Hold hold = Collections.max(lock.holds, Comparator.comparingLong(Hold::token));
-            return new Message.Busy(id, hold.ticket.member, hold.token);
+            return new GroupMessage.Busy(id, hold.ticket.member, hold.token);
         }
         Register reservation = registers.get(lock.name);
-        return new Message.Busy(id, reservation.writer(), reservation.token());
+        return new GroupMessage.Busy(id, reservation.writer(), reservation.token());
     }
 
     void onSynced() {
         for (Lock lock : List.copyOf(locks.values())) if (lock.removeHolds(hold -> !hold.isConfirmed)) advance(lock);
-        Map<Ticket, Message.Acquire> requests = new LinkedHashMap<>(deferred);
+        Map<Ticket, GroupMessage.Acquire> requests = new LinkedHashMap<>(deferred);
         deferred.clear();
         requests.forEach((ticket, request) -> onAcquire(ticket.member, request));
     }
 
-    void onRelease(String from, Message.Release release) {
+    void onRelease(String from, GroupMessage.Release release) {
         Ticket ticket = new Ticket(from, release.id());
-        group.send(from, new Message.Released(release.id()));
+        group.send(from, new GroupMessage.Released(release.id()));
         Lock lock = locks.get(release.lock());
         if (deferred.remove(ticket) != null || lock == null) return;
         if (!lock.removeHolds(hold -> hold.ticket.equals(ticket)) && lock.waiters.remove(ticket)) tickets--;
@@ -163,7 +164,7 @@ final class LockTable {
         else if (grants < TOKENS_PER_EPOCH) {
             Hold hold = new Hold(lock.waiters.remove(), (group.view.epoch() << EPOCH_SHIFT) + grants++, true);
             lock.holds.add(hold);
-            group.send(hold.ticket.member, new Message.Granted(hold.ticket.id, hold.token));
+            group.send(hold.ticket.member, new GroupMessage.Granted(hold.ticket.id, hold.token));
         }
     }
 }

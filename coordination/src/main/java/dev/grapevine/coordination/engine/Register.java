@@ -59,7 +59,7 @@ public record Register(String key, long token, long sequence, String writer, byt
     @Override
     public Register visitFields(Fields f) {
         return new Register(
-                Message.key(key, f),
+                GroupMessage.key(key, f),
                 f.varint(token),
                 f.varint(sequence, 0, Long.MAX_VALUE / 2),
                 f.string(writer, 1, Member.MAX_NAME_BYTES),

@@ -13,16 +13,17 @@ import java.util.function.Consumer;
  */
 public final class Registers {
     private static final int MAX_REGISTERS = Group.MAX_REQUESTS;
-    private static final int HEIRS = 3; // the owners that get a copy if they are new, so that it outlasts a rollout
+    // A key's first owners get a copy if they are new, so that it outlasts a rollout.
+    private static final int PREFERENCE_LIST_SIZE = 3;
 
-    /** A member that leaves the group and returns may have missed writes, and so is another heir. */
-    private record Heir(String name, long since) {}
+    /** A member that leaves the group and returns may have missed writes, and so is another owner. */
+    private record Owner(String name, long since) {}
 
     private static final class Stored {
         final Register register;
         final long untilNanos;
-        List<Heir> served = List.of(); // need no copy from this node
-        List<Heir> serving = List.of(); // will not once this epoch's hand-over is acked
+        List<Owner> served = List.of(); // need no copy from this node
+        List<Owner> serving = List.of(); // will not once this epoch's hand-over is acked
 
         Stored(Register register, long untilNanos) {
             this.register = register;
@@ -37,18 +38,18 @@ public final class Registers {
         final List<String> read;
         final Consumer<List<Long>> onDone;
         final Consumer<Failure> onFailure;
-        Echoes.Echo echo;
+        RegisterReads.Answers answers;
 
         Round(List<Register> written, List<String> read, Consumer<List<Long>> onDone, Consumer<Failure> onFailure) {
             this.written = written;
             this.read = read;
             this.onDone = onDone;
             this.onFailure = onFailure;
-            echo = send();
+            answers = send();
         }
 
-        Echoes.Echo send() {
-            return echoes.start(written, read, clocks -> {
+        RegisterReads.Answers send() {
+            return reads.start(written, read, clocks -> {
                 end();
                 onDone.accept(clocks.toList());
             });
@@ -57,7 +58,7 @@ public final class Registers {
         /** Called at the timeout. */
         @Override
         public void run() {
-            fail(Failure.unanswered(echo.missing()));
+            fail(Failure.unanswered(answers.missing()));
         }
 
         void fail(Failure failure) {
@@ -67,7 +68,7 @@ public final class Registers {
 
         void end() {
             rounds.remove(id);
-            echo.cancel();
+            answers.cancel();
             group.timers.cancel(this);
         }
     }
@@ -76,14 +77,14 @@ public final class Registers {
     private final Map<String, Stored> stored = new LinkedHashMap<>();
     private final Map<Long, Round> rounds = new LinkedHashMap<>();
 
-    private final Echoes echoes;
+    private final RegisterReads reads;
     private final Consumer<String> onRead;
 
     /** @param onRead gets the keys that any member reads */
     Registers(Group group, Consumer<String> onRead) {
         this.group = group;
         this.onRead = onRead;
-        echoes = new Echoes(group);
+        reads = new RegisterReads(group);
     }
 
     /** Returns this node's version. */
@@ -140,48 +141,48 @@ public final class Registers {
             stored.put(register.key(), new Stored(register, group.nowNanos + register.timeToLiveNanos()));
     }
 
-    void onRead(String from, Message.Read read) {
+    void onRead(String from, GroupMessage.Read read) {
         read.written().forEach(this::onWritten);
         read.keys().forEach(onRead);
-        echoes.relay(read, answer -> {
+        reads.forward(read, answer -> {
             for (String key : read.keys()) sendCopy(from, key);
             group.send(from, answer);
         });
     }
 
-    /** A write reaches all present heirs or is never acked. What this node owes them of the version before, it still owes. */
+    /** A write reaches the whole preference list or is never acked. What this node owes those owners of the version before, it still owes. */
     private void onWritten(Register register) {
         Stored before = stored.get(register.key());
         merge(register);
         Stored after = stored.get(register.key());
         if (after == null) return;
-        after.served = before == null ? heirs(register.key()) : before.served;
+        after.served = before == null ? preferenceList(register.key()) : before.served;
         after.serving = before == null ? after.served : before.serving;
     }
 
-    private List<Heir> heirs(String key) {
-        return group.view.owners().owners(Group.slotOf(key), HEIRS).stream()
-                .map(name -> new Heir(name, group.since(name)))
+    private List<Owner> preferenceList(String key) {
+        return group.view.owners().owners(Group.slotOf(key), PREFERENCE_LIST_SIZE).stream()
+                .map(name -> new Owner(name, group.since(name)))
                 .toList();
     }
 
     private void sendCopy(String to, String key) {
         Register register = get(key);
-        if (register.timeToLiveNanos() > 0) group.send(to, new Message.Copy(register));
+        if (register.timeToLiveNanos() > 0) group.send(to, new GroupMessage.Copy(register));
     }
 
-    void onReadDone(String from, Message.ReadDone done) {
-        echoes.onAnswer(from, done);
+    void onReadDone(String from, GroupMessage.ReadDone done) {
+        reads.onAnswer(from, done);
     }
 
     void onEpoch() {
-        echoes.onEpoch();
+        reads.onEpoch();
         if (group.view.members().isEmpty()) return;
         stored.forEach((key, copy) -> {
-            copy.serving = heirs(key);
-            for (Heir heir : copy.serving) if (!copy.served.contains(heir)) sendCopy(heir.name, key);
+            copy.serving = preferenceList(key);
+            for (Owner owner : copy.serving) if (!copy.served.contains(owner)) sendCopy(owner.name, key);
         });
-        for (Round round : rounds.values()) round.echo = round.send();
+        for (Round round : rounds.values()) round.answers = round.send();
     }
 
     void onHandedOver() {

@@ -2,9 +2,9 @@ package dev.grapevine.coordination.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
-import dev.grapevine.ring.RelayTree;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
@@ -20,11 +20,11 @@ class GroupMachineTest {
     private static final GroupView VIEW = new GroupView(
             1,
             List.of("a", "b"),
-            new RelayTree(List.of(new Peer("a", 1, 0, 1), new Peer("b", 2, 0, 1)), 0),
+            new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer("b", 2, 0, 1)), 0),
             new OwnerTable(List.of(new OwnerTable.Participant("a", 1, ""))),
             1);
 
-    private record Peer(String name, long id, int zone, long since) implements RelayTree.Peer {}
+    private record Peer(String name, long id, int zone, long since) implements MemberTree.Peer {}
 
     /** A node that has not synced, and whose calls are never answered. */
     private static final class Surroundings implements JobStore, GroupMachine.Output {
@@ -68,17 +68,17 @@ class GroupMachineTest {
                 0,
                 0,
                 List.of(
-                        new Message.Synced(),
-                        new Message.Held(1, "l", 5),
-                        new Message.Acquire(2, "l", Acquisition.Mode.WAIT),
-                        new Message.Release(1, "l"),
-                        new Message.Buckets(new long[] {7, SECOND, 5}),
-                        new Message.Take(3, new Charge(7, SECOND, 10, 1)),
-                        new Message.Copy(record),
-                        new Message.Read(4, List.of(record), List.of("r/j"), 5),
-                        new Message.ReadDone(1, BitSet.valueOf(new long[] {2}), Clocks.of(5)),
-                        new Message.HandedOver(BitSet.valueOf(new long[] {5})),
-                        new Message.Granted(1, 1))));
+                        new GroupMessage.Synced(),
+                        new GroupMessage.Held(1, "l", 5),
+                        new GroupMessage.Acquire(2, "l", Acquisition.Mode.WAIT),
+                        new GroupMessage.Release(1, "l"),
+                        new GroupMessage.Buckets(new long[] {7, SECOND, 5}),
+                        new GroupMessage.Take(3, new Charge(7, SECOND, 10, 1)),
+                        new GroupMessage.Copy(record),
+                        new GroupMessage.Read(4, List.of(record), List.of("r/j"), 5),
+                        new GroupMessage.ReadDone(1, BitSet.valueOf(new long[] {2}), Clocks.of(5)),
+                        new GroupMessage.HandedOver(BitSet.valueOf(new long[] {5})),
+                        new GroupMessage.Granted(1, 1))));
         SplittableRandom random = new SplittableRandom(1);
         int rejected = 0;
         for (int i = 0; i < 20_000; i++) {
@@ -111,11 +111,11 @@ class GroupMachineTest {
         machine.limits().take(new Charge(7, SECOND, 10, 1), 60 * SECOND, results::add);
         machine.end();
         machine.begin(VIEW, 21 * SECOND, 0);
-        machine.onRequest("b", new Frame(2, 0, 1, List.of(new Message.Synced())));
-        machine.onRequest("stranger", new Frame(1, 0, 0, List.of(new Message.Synced())));
+        machine.onRequest("b", new Frame(2, 0, 1, List.of(new GroupMessage.Synced())));
+        machine.onRequest("stranger", new Frame(1, 0, 0, List.of(new GroupMessage.Synced())));
         assertThat(machine.silentMembers(20 * SECOND)).containsExactly("b");
         assertThat(results).isEmpty();
-        machine.onRequest("b", new Frame(1, 0, 1, List.of(new Message.Synced())));
+        machine.onRequest("b", new Frame(1, 0, 1, List.of(new GroupMessage.Synced())));
         assertThat(results).containsExactly(new ChargeResult(9, 0));
         assertThat(machine.silentMembers(0)).isEmpty();
     }

@@ -79,7 +79,7 @@ final class Channels {
         return true;
     }
 
-    // Segments cannot be split later, so they fit every carrier.
+    // Segments cannot be split later, so they fit every route.
     private int segmentBytes(Address peer) {
         int packetBytes = Math.min(context.basePacketBytes(), paths.packetBytes(peer));
         return context.capacityBytes(packetBytes) - Segment.MAX_HEADER_BYTES;

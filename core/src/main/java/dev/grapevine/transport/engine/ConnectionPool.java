@@ -24,7 +24,7 @@ final class ConnectionPool {
     /** Receives what the pool learns about peers. */
     interface Listener {
         /** Handles a packet body. Returns false if it is malformed. */
-        boolean onPacket(Connection connection, Stream stream, ByteBuffer body);
+        boolean onPacket(PooledConnection connection, Stream stream, ByteBuffer body);
 
         /** A connection that this node opened has reached the peer, or one could not be opened or has stalled. */
         void onTcpResult(Address peer, boolean works);
@@ -45,10 +45,10 @@ final class ConnectionPool {
     private final TransportContext context;
     private final Streams streams;
     private final Listener listener;
-    private final Map<Address, Connection> byPeer = new LinkedHashMap<>();
-    private final Set<Connection> opened = new LinkedHashSet<>();
-    private final Set<Connection> accepted = new LinkedHashSet<>();
-    private final LinkedHashMap<Address, Connection> waiting = new LinkedHashMap<>();
+    private final Map<Address, PooledConnection> byPeer = new LinkedHashMap<>();
+    private final Set<PooledConnection> opened = new LinkedHashSet<>();
+    private final Set<PooledConnection> accepted = new LinkedHashSet<>();
+    private final LinkedHashMap<Address, PooledConnection> waiting = new LinkedHashMap<>();
     private final LinkedHashMap<Address, Long> failedNanos = new LinkedHashMap<>();
 
     ConnectionPool(TransportContext context, Streams streams, Listener listener) {
@@ -59,8 +59,8 @@ final class ConnectionPool {
 
     /** Returns the connection to send on; null if a new one is needed. */
     @Nullable
-    Connection find(Address peer) {
-        Connection connection = byPeer.get(peer);
+    PooledConnection find(Address peer) {
+        PooledConnection connection = byPeer.get(peer);
         if (connection == null || !connection.mayBeClosedByPeer() && !connection.leadsElsewhere(peer))
             return connection;
         byPeer.remove(peer);
@@ -68,18 +68,18 @@ final class ConnectionPool {
     }
 
     boolean isReady(Address peer) {
-        Connection connection = find(peer);
+        PooledConnection connection = find(peer);
         return connection != null && connection.isReady();
     }
 
     /** Sends messages as one packet. Returns false if there is no room for them. */
     boolean send(Address peer, Encodable messages, boolean isReliable) {
-        Connection connection = find(peer);
+        PooledConnection connection = find(peer);
         if (connection == null) {
             Long failed = failedNanos.get(peer);
             boolean backsOff = !isReliable && failed != null && context.nowNanos - failed < context.timeoutNanos;
             if (backsOff || waiting.size() >= MAX_WAITING) return false;
-            connection = new Connection(context, streams, this, peer);
+            connection = new PooledConnection(context, streams, this, peer);
             byPeer.put(peer, connection);
             waiting.put(peer, connection);
         }
@@ -89,7 +89,7 @@ final class ConnectionPool {
     /** Opens the waiting connections for which there is room. */
     void openWaiting() {
         while (!waiting.isEmpty() && (opened.size() < MAX_OPENED || closeIdlest(opened) || closeStuck())) {
-            Map.Entry<Address, Connection> next = waiting.pollFirstEntry();
+            Map.Entry<Address, PooledConnection> next = waiting.pollFirstEntry();
             opened.add(next.getValue());
             next.getValue().open(next.getKey());
         }
@@ -97,15 +97,15 @@ final class ConnectionPool {
 
     // Paused peers must not keep others from getting a connection.
     private boolean closeStuck() {
-        Connection stuck =
-                opened.stream().filter(Connection::isStuck).findFirst().orElse(null);
+        PooledConnection stuck =
+                opened.stream().filter(PooledConnection::isStuck).findFirst().orElse(null);
         if (stuck != null) stuck.close();
         return stuck != null;
     }
 
-    private static boolean closeIdlest(Set<Connection> connections) {
-        Connection idlest = null;
-        for (Connection connection : connections)
+    private static boolean closeIdlest(Set<PooledConnection> connections) {
+        PooledConnection idlest = null;
+        for (PooledConnection connection : connections)
             if (connection.isIdle() && (idlest == null || connection.activeNanos() < idlest.activeNanos()))
                 idlest = connection;
         if (idlest != null) idlest.close();
@@ -114,13 +114,13 @@ final class ConnectionPool {
 
     void onAccepted(long id, Address from) {
         if (streams.acceptedCount() >= Streams.MAX_ACCEPTED * 3 / 4) closeIdlest(accepted);
-        streams.onAccepted(id, from, new Connection(context, streams, this, null));
+        streams.onAccepted(id, from, new PooledConnection(context, streams, this, null));
     }
 
     /** Stops sending on the connection to a process that has ended, unless that is still being opened. */
     void onPeerEnded(Address peer) {
         failedNanos.remove(peer);
-        Connection connection = byPeer.get(peer);
+        PooledConnection connection = byPeer.get(peer);
         // One that is delivering right now is the new process's.
         if (connection != null && connection.isReady() && connection.activeNanos() < context.nowNanos)
             connection.close();
@@ -128,12 +128,12 @@ final class ConnectionPool {
 
     /** Closes the connections on which this node has named its address, because that has changed. */
     void closeReady() {
-        for (Connection connection : readyConnections()) connection.close();
+        for (PooledConnection connection : readyConnections()) connection.close();
     }
 
     /** Closes the connections on which messages would seem to come from a peer's former address. */
     void closeReady(Address former) {
-        for (Connection connection : readyConnections()) if (former.equals(connection.peer())) connection.close();
+        for (PooledConnection connection : readyConnections()) if (former.equals(connection.peer())) connection.close();
     }
 
     boolean isReceivingFrom(Address peer) {
@@ -141,8 +141,8 @@ final class ConnectionPool {
                 .anyMatch(connection -> peer.equals(connection.peer()) && connection.isReceiving());
     }
 
-    private List<Connection> readyConnections() {
-        List<Connection> ready = new ArrayList<>(opened);
+    private List<PooledConnection> readyConnections() {
+        List<PooledConnection> ready = new ArrayList<>(opened);
         ready.addAll(accepted);
         ready.removeIf(connection -> !connection.isReady() || connection.peer() == null);
         return ready;
@@ -150,22 +150,25 @@ final class ConnectionPool {
 
     /** Uses new connections from now on, because each keeps the key that it started with. The old ones idle out. */
     void rotate() {
-        byPeer.values().removeIf(Connection::isReady);
+        byPeer.values().removeIf(PooledConnection::isReady);
     }
 
     /** Offers a connection on which a peer has sent something for the way back. */
-    void adopt(Address peer, Connection connection) {
-        Connection current = find(peer);
+    void adopt(Address peer, PooledConnection connection) {
+        PooledConnection current = find(peer);
         if (current == null) byPeer.put(peer, connection);
     }
 
     long lastHandshakeEndNanos() {
-        return opened.stream().mapToLong(Connection::handshakeEndNanos).max().orElse(0);
+        return opened.stream()
+                .mapToLong(PooledConnection::handshakeEndNanos)
+                .max()
+                .orElse(0);
     }
 
     // ---- called by connections
 
-    boolean onPacket(Connection connection, Stream stream, ByteBuffer body) {
+    boolean onPacket(PooledConnection connection, Stream stream, ByteBuffer body) {
         if (stream.isAccepted()) accepted.add(connection);
         return listener.onPacket(connection, stream, body);
     }
@@ -187,7 +190,7 @@ final class ConnectionPool {
         listener.onUnsent(peer, messages);
     }
 
-    void onClosed(Connection connection, boolean hasFailed, boolean hasLost, List<Encodable> unsent) {
+    void onClosed(PooledConnection connection, boolean hasFailed, boolean hasLost, List<Encodable> unsent) {
         opened.remove(connection);
         accepted.remove(connection);
         Address peer = connection.peer();

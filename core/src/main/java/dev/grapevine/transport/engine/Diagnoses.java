@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Runs {@link CheckPath} commands. They test every carrier afresh and change nothing about the paths in use. */
+/** Runs {@link CheckPath} commands. They test every route afresh and change nothing about the paths in use. */
 final class Diagnoses {
     static final int MAX_RUNNING = 64;
     private static final int ROUNDS = 6;
@@ -33,14 +33,14 @@ final class Diagnoses {
     }
 
     private final TransportContext context;
-    private final Carriers carriers;
+    private final PacketSender packetSender;
     private final Streams streams;
     private final Map<Integer, Diagnosis> running = new HashMap<>(); // by token; never iterated
     private final Timers<Diagnosis> timers = new Timers<>();
 
-    Diagnoses(TransportContext context, Carriers carriers, Streams streams) {
+    Diagnoses(TransportContext context, PacketSender packetSender, Streams streams) {
         this.context = context;
-        this.carriers = carriers;
+        this.packetSender = packetSender;
         this.streams = streams;
     }
 
@@ -64,16 +64,16 @@ final class Diagnoses {
         }
         timers.set(diagnosis, context.nowNanos + context.timeoutNanos);
         if (diagnosis.ackedBytes == 0) {
-            carriers.probeUdp(diagnosis.peer, diagnosis.token, MIN_PACKET_BYTES);
+            packetSender.probeUdp(diagnosis.peer, diagnosis.token, MIN_PACKET_BYTES);
             return;
         }
         int maxBytes = context.settings.maxPacketBytes();
-        carriers.probeUdp(diagnosis.peer, diagnosis.token, maxBytes);
+        packetSender.probeUdp(diagnosis.peer, diagnosis.token, maxBytes);
         for (int bytes : PathCheck.sizesBetween(diagnosis.ackedBytes, maxBytes))
-            carriers.probeUdp(diagnosis.peer, diagnosis.token, bytes);
+            packetSender.probeUdp(diagnosis.peer, diagnosis.token, bytes);
     }
 
-    void onAck(PathAck ack, Carrier via) {
+    void onAck(PathAck ack, Route via) {
         Diagnosis diagnosis = running.get(ack.token());
         if (diagnosis == null || !via.isUdp()) return;
         int maxBytes = context.settings.maxPacketBytes();
@@ -84,7 +84,7 @@ final class Diagnoses {
             // Larger sizes go only to an address that has answered, and get rounds of their own.
             diagnosis.round = ROUNDS / 2;
             timers.set(diagnosis, context.nowNanos + context.timeoutNanos);
-            carriers.probeUdp(diagnosis.peer, diagnosis.token, maxBytes);
+            packetSender.probeUdp(diagnosis.peer, diagnosis.token, maxBytes);
         }
         completeIfDone(diagnosis);
     }

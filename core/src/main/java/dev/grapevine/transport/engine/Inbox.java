@@ -23,7 +23,7 @@ final class Inbox {
     private static final int MAX_MESSAGES_PER_PACKET = 4096;
 
     /** How a body arrived; {@code protection} is that of its weakest hop. */
-    record Arrival(Source source, Carrier carrier, Protection protection) {
+    record Arrival(Source source, Route route, Protection protection) {
         Arrival withoutPeer() {
             return new Arrival(
                     new Source(
@@ -33,7 +33,7 @@ final class Inbox {
                             source.isTcp(),
                             source.isValidated(),
                             null),
-                    carrier,
+                    route,
                     protection);
         }
     }
@@ -62,10 +62,10 @@ final class Inbox {
         return goodPackets;
     }
 
-    /** Returns the carrier on which this address has sent the packet being handled; null if it has not. */
+    /** Returns the route on which this address has sent the packet being handled; null if it has not. */
     @Nullable
-    Carrier replyCarrier(Address to) {
-        return latest != null && latest.source.replyTo().equals(to) ? latest.carrier : null;
+    Route replyRoute(Address to) {
+        return latest != null && latest.source.replyTo().equals(to) ? latest.route : null;
     }
 
     boolean onDatagram(
@@ -74,7 +74,7 @@ final class Inbox {
         if (messages == null) return false;
         Address claimed = claimedSender(messages);
         Address sender = claimed != null && (claimed.equals(from) || believes(claimed, protection)) ? claimed : from;
-        dispatch(messages, new Arrival(new Source(sender, from, 0, false, isValidated, peer), Carrier.UDP, protection));
+        dispatch(messages, new Arrival(new Source(sender, from, 0, false, isValidated, peer), Route.UDP, protection));
         return true;
     }
 
@@ -85,7 +85,7 @@ final class Inbox {
     }
 
     /** Handles a packet of a pooled or accepted connection. */
-    boolean onConnection(ByteBuffer body, Stream stream, Connection connection, ConnectionPool pool) {
+    boolean onConnection(ByteBuffer body, Stream stream, PooledConnection connection, ConnectionPool pool) {
         List<TypedMessage> messages = decode(body, stream.remote);
         if (messages == null) return false;
         Address claimed = claimedSender(messages);
@@ -110,7 +110,7 @@ final class Inbox {
     private static Arrival onStream(Stream stream, Address sender, long exchange) {
         return new Arrival(
                 new Source(sender, sender, exchange, true, true, stream.peer),
-                Carrier.onStream(stream.id),
+                Route.onStream(stream.id),
                 stream.session.protection());
     }
 
@@ -122,11 +122,11 @@ final class Inbox {
             context.onBadPacket(Reason.ENCRYPTION_MISMATCH, origin);
             return;
         }
-        if (outer.carrier.isRelay() || !believes(origin, protection)) return;
+        if (outer.route.isRelay() || !believes(origin, protection)) return;
         List<TypedMessage> messages = decode(ByteBuffer.wrap(forwarded.body()), origin);
         if (messages == null) return;
         Source source = new Source(origin, origin, 0, outer.source.isTcp(), outer.source.isValidated(), null);
-        dispatch(messages, new Arrival(source, Carrier.via(outer.source.sender()), protection));
+        dispatch(messages, new Arrival(source, Route.via(outer.source.sender()), protection));
     }
 
     /** Handles a body that a reliable channel has put together. */

@@ -21,7 +21,7 @@ final class PacketWriter {
 
     private final TransportContext context;
     private final Paths paths;
-    private final Carriers carriers;
+    private final PacketSender packetSender;
     private final Inbox inbox;
     private final Predicate<TypedMessage> packer = this::piggyback;
     private final Fields fields = Fields.growingWriter(); // the message being added
@@ -29,15 +29,15 @@ final class PacketWriter {
     private final ByteBuffer body;
     private final List<TypedMessage> oversized = new ArrayList<>();
     private @Nullable Address to; // null unless a packet is open
-    private Carrier carrier = Carrier.UDP;
+    private Route route = Route.UDP;
     private int capacity;
     private boolean isBestEffort; // whether it has such a message
     private boolean namesSender;
 
-    PacketWriter(TransportContext context, Paths paths, Carriers carriers, Inbox inbox) {
+    PacketWriter(TransportContext context, Paths paths, PacketSender packetSender, Inbox inbox) {
         this.context = context;
         this.paths = paths;
-        this.carriers = carriers;
+        this.packetSender = packetSender;
         this.inbox = inbox;
         body = ByteBuffer.allocate(context.settings.maxPacketBytes());
     }
@@ -47,8 +47,8 @@ final class PacketWriter {
         encode(message, fields);
         int size = TypedMessage.sizeBytes(fields.position());
         if (!peer.equals(to) || bestEffort != isBestEffort || body.position() + size > capacity) {
-            Carrier wanted = carrierFor(peer, bestEffort);
-            boolean isSamePath = peer.equals(to) && wanted.equals(carrier);
+            Route wanted = routeFor(peer, bestEffort);
+            boolean isSamePath = peer.equals(to) && wanted.equals(route);
             if (!isSamePath || body.position() + size > capacity) {
                 flush();
                 int space = capacityFor(peer, wanted, bestEffort);
@@ -66,21 +66,21 @@ final class PacketWriter {
         if (add(peer, TransportMessage.TYPE, reply, false)) namesSender = true;
     }
 
-    private Carrier carrierFor(Address peer, boolean bestEffort) {
-        Carrier reply = bestEffort ? null : inbox.replyCarrier(peer);
-        return reply != null ? reply : paths.carrier(peer, bestEffort);
+    private Route routeFor(Address peer, boolean bestEffort) {
+        Route reply = bestEffort ? null : inbox.replyRoute(peer);
+        return reply != null ? reply : paths.route(peer, bestEffort);
     }
 
     // Only checked packets exceed the base size, because nothing would notice if the others stopped passing.
-    private int capacityFor(Address peer, Carrier on, boolean bestEffort) {
+    private int capacityFor(Address peer, Route on, boolean bestEffort) {
         int base = context.basePacketBytes();
         int limit = on.isUdp() ? paths.packetBytes(peer) : base;
         return context.capacityBytes(bestEffort ? limit : Math.min(base, limit));
     }
 
-    private void open(Address peer, Carrier on, int space) {
+    private void open(Address peer, Route on, int space) {
         to = peer;
-        carrier = on;
+        route = on;
         capacity = space;
         isBestEffort = false;
         namesSender = false;
@@ -119,22 +119,22 @@ final class PacketWriter {
         if (peer == null) return;
         to = null;
         int messageBytes = body.position();
-        boolean isReply = carrier.equals(inbox.replyCarrier(peer));
+        boolean isReply = route.equals(inbox.replyRoute(peer));
         // What is piggybacked is for members only, and stays within the amplification limit.
-        if (carrier.isUdp() && messageBytes > 0)
-            capacity = Math.min(capacity, carriers.allowance(peer) - Sender.MAX_BYTES);
-        if (!carrier.isRelay() && (isReply || context.host.memberAt(peer) != null)) context.host.piggyback(packer);
+        if (route.isUdp() && messageBytes > 0)
+            capacity = Math.min(capacity, packetSender.allowance(peer) - Sender.MAX_BYTES);
+        if (!route.isRelay() && (isReply || context.host.memberAt(peer) != null)) context.host.piggyback(packer);
         if (body.position() == 0) return;
-        if ((isBestEffort || namesSender) && carrier.isUdp()) put(new Sender(context.self.address()));
+        if ((isBestEffort || namesSender) && route.isUdp()) put(new Sender(context.self.address()));
         if (isBestEffort) {
-            int packetBytes = carriers.packetBytes(peer, body.position() + PathProbe.MAX_UNPADDED_BYTES);
+            int packetBytes = packetSender.packetBytes(peer, body.position() + PathProbe.MAX_UNPADDED_BYTES);
             // The peer checks the way of small replies.
             PathProbe probe = isReply && packetBytes <= TransportSettings.MIN_PACKET_BYTES
                     ? null
                     : paths.beforeSend(peer, body.slice(0, messageBytes), packetBytes);
             if (probe != null) put(probe);
         }
-        carriers.send(peer, carrier, body.flip());
+        packetSender.send(peer, route, body.flip());
         paths.afterSend(peer);
         if (isBestEffort && 2 * messageBytes > context.basePacketBytes()) paths.onLargePacket(peer);
     }
@@ -142,7 +142,7 @@ final class PacketWriter {
     /** Sends a packet that has only piggybacked messages. Returns those that are too large for it. */
     List<TypedMessage> sendPiggybacked(Address peer) {
         flush();
-        Carrier on = paths.carrier(peer, false);
+        Route on = paths.route(peer, false);
         open(peer, on, capacityFor(peer, on, false));
         flush();
         if (oversized.isEmpty()) return List.of();

@@ -11,13 +11,13 @@ final class Path {
     final Address peer;
     final int token;
 
-    /** The best carrier that both ends have. */
-    Carrier preferred;
+    /** The best route that both ends have. */
+    Route preferred;
 
-    /** The carrier of small messages. */
-    Carrier carrier;
+    /** The route of small messages. */
+    Route route;
 
-    /** When a probe on that carrier was last acked, and the packet size that it confirmed. */
+    /** When a probe on that route was last acked, and the packet size that it confirmed. */
     long confirmedNanos = NEVER;
 
     int confirmedBytes;
@@ -27,7 +27,7 @@ final class Path {
     @Nullable
     PathCheck check;
 
-    /** Consecutive checks in which no carrier answered, and when the next may start. */
+    /** Consecutive checks in which no route answered, and when the next may start. */
     int failedChecks;
 
     long nextCheckNanos = NEVER;
@@ -56,7 +56,7 @@ final class Path {
     long retestedNanos = NEVER;
     long nextRetestNanos = NEVER;
 
-    /** Re-tests in which the peer answered, but not on the preferred carrier, and not over TCP. */
+    /** Re-tests in which the peer answered, but not on the preferred route, and not over TCP. */
     int preferredFailures;
 
     int tcpFailures;
@@ -65,11 +65,11 @@ final class Path {
     @Nullable
     PathStatus reported;
 
-    Path(Address peer, int token, Carrier preferred, Carrier carrier, int packetBytes) {
+    Path(Address peer, int token, Route preferred, Route route, int packetBytes) {
         this.peer = peer;
         this.token = token;
         this.preferred = preferred;
-        this.carrier = carrier;
+        this.route = route;
         this.packetBytes = packetBytes;
     }
 

@@ -33,7 +33,7 @@ final class PathCheck {
 
     boolean isSearchAcked;
 
-    /** Whether it tries other carriers too. */
+    /** Whether it tries other routes too. */
     boolean isEscalated;
 
     PathCheck(int packetBytes) {

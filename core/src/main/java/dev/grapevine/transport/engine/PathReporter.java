@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Publishes degraded paths. Traffic moves to another carrier at the first timeout, but a path is reported only when
+ * Publishes degraded paths. Traffic moves to another route at the first timeout, but a path is reported only when
  * several re-tests agree, so that loss, a restart or a short partition does not look like a firewall.
  */
 final class PathReporter {
@@ -32,7 +32,7 @@ final class PathReporter {
 
     /** Returns whether everything that seems wrong with the path has been tested often enough to report it. */
     boolean isSettled(Path path) {
-        return (path.carrier.equals(path.preferred) || path.preferredFailures >= PREFERRED_FAILURES)
+        return (path.route.equals(path.preferred) || path.preferredFailures >= PREFERRED_FAILURES)
                 && (!path.hasTcpFailed() || path.tcpFailures >= TCP_FAILURES)
                 && (path.failedSearches == 0 || path.failedSearches >= FAILED_SEARCHES);
     }
@@ -40,21 +40,21 @@ final class PathReporter {
     void update(Path path) {
         boolean avoidsPreferred = path.preferredFailures >= PREFERRED_FAILURES;
         boolean isTcpBlocked = path.tcpFailures >= TCP_FAILURES;
-        boolean isMtuReduced = path.failedSearches >= FAILED_SEARCHES && path.carrier.isUdp();
+        boolean isMtuReduced = path.failedSearches >= FAILED_SEARCHES && path.route.isUdp();
         if (!avoidsPreferred && !isTcpBlocked && !isMtuReduced && path.reported == null) return;
         Member member = context.host.memberAt(path.peer);
         if (member == null || !member.isLive()) {
             withdraw(path);
             return;
         }
-        Address relay = avoidsPreferred ? path.carrier.relay() : null;
+        Address relay = avoidsPreferred ? path.route.relay() : null;
         publish(
                 path,
                 new PathStatus(
                         member.name(),
                         path.peer,
-                        reachability(avoidsPreferred && path.preferred.isUdp(), path.carrier.isUdp()),
-                        reachability(isTcpBlocked, path.carrier.isTcp()),
+                        reachability(avoidsPreferred && path.preferred.isUdp(), path.route.isUdp()),
+                        reachability(isTcpBlocked, path.route.isTcp()),
                         path.packetBytes,
                         isMtuReduced,
                         relay == null ? null : nameAt(relay)));

@@ -18,7 +18,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and remembers the carrier and packet size for each member in use ({@code docs/explanation/protocols/transport.md}).
+ * Finds and remembers the route and packet size for each member in use ({@code docs/explanation/protocols/transport.md}).
  *
  * <p>A packet on a path that was not confirmed recently, or not for its size, carries a probe. Without an ack the
  * <em>check</em> tries smaller sizes, TCP and relays, and sends the packet again on what answers. A path that is worse
@@ -46,11 +46,11 @@ final class Paths {
     private record Timer(Path path, boolean isRetest) {}
 
     private final TransportContext context;
-    private final Carriers carriers;
+    private final PacketSender packetSender;
     private final Streams streams;
     private final BiConsumer<Address, byte[]> resend;
     private final PathReporter reporter;
-    private final Carrier preferred;
+    private final Route preferred;
     private final Map<Address, Path> paths = new LinkedHashMap<>();
     private final Map<Integer, Path> byToken = new HashMap<>(); // never iterated
     private final Timers<Timer> timers = new Timers<>();
@@ -62,21 +62,21 @@ final class Paths {
     private int tcpOnlyPeers; // found since UDP last worked to anybody
 
     /** @param resend sends the messages of a packet again */
-    Paths(TransportContext context, Carriers carriers, Streams streams, BiConsumer<Address, byte[]> resend) {
+    Paths(TransportContext context, PacketSender packetSender, Streams streams, BiConsumer<Address, byte[]> resend) {
         this.context = context;
-        this.carriers = carriers;
+        this.packetSender = packetSender;
         this.streams = streams;
         this.resend = resend;
-        preferred = context.usesUdp() ? Carrier.UDP : Carrier.TCP;
+        preferred = context.usesUdp() ? Route.UDP : Route.TCP;
         reporter = new PathReporter(context);
     }
 
     // ---- sending
 
-    Carrier carrier(Address to, boolean mayRelay) {
+    Route route(Address to, boolean mayRelay) {
         Path path = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? open(to) : paths.get(to);
         if (path == null) return preferred;
-        return path.carrier.isRelay() && !mayRelay ? path.preferred : path.carrier;
+        return path.route.isRelay() && !mayRelay ? path.preferred : path.route;
     }
 
     /** Returns the largest UDP payload for this address. */
@@ -97,9 +97,9 @@ final class Paths {
         Member member = context.host.memberAt(peer);
         if (member == null ? context.host.knowsAllMembers() : !member.address().equals(peer)) return null;
         if (peer.equals(context.self.address())) return null; // a failed member had it before this node
-        Carrier carrier = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? Carrier.TCP : preferred;
+        Route route = tcpOnlyPeers >= PEERS_BEFORE_ASSUMING_TCP ? Route.TCP : preferred;
         int token = unusedToken();
-        path = new Path(peer, token, preferred, carrier, context.basePacketBytes());
+        path = new Path(peer, token, preferred, route, context.basePacketBytes());
         path.usedNanos = context.nowNanos;
         paths.put(peer, path);
         byToken.put(token, path);
@@ -120,7 +120,7 @@ final class Paths {
         Path path = open(to);
         if (path == null) return null;
         path.usedNanos = context.nowNanos;
-        int bytes = path.carrier.isUdp() ? Math.max(MIN_PACKET_BYTES, packetBytes) : MIN_PACKET_BYTES;
+        int bytes = path.route.isUdp() ? Math.max(MIN_PACKET_BYTES, packetBytes) : MIN_PACKET_BYTES;
         PathCheck check = path.check;
         boolean needsProbe = check == null
                 ? context.nowNanos >= path.nextCheckNanos && !(isConfirmed(path) && bytes <= path.confirmedBytes)
@@ -137,7 +137,7 @@ final class Paths {
         if (path.reported != null && path.reported.isMtuReduced() && context.nowNanos >= path.nextMtuRetestNanos) {
             // Searches need large messages, and the report must end without them too.
             path.nextMtuRetestNanos = context.nowNanos + context.jitteredNanos(MTU_RETEST_TIMEOUTS);
-            carriers.probeUdp(to, path.token, context.settings.maxPacketBytes());
+            packetSender.probeUdp(to, path.token, context.settings.maxPacketBytes());
         }
     }
 
@@ -150,7 +150,7 @@ final class Paths {
     /** Notes a message that does not fit a packet, and searches for a larger size if that is due. */
     void onLargeMessage(Address to) {
         Path path = context.isLiveMember(to) ? open(to) : null;
-        if (path == null || !path.carrier.isUdp()) return;
+        if (path == null || !path.route.isUdp()) return;
         path.usedNanos = context.nowNanos;
         if (path.packetBytes < context.settings.maxPacketBytes()
                 && context.nowNanos >= Math.max(path.nextSearchNanos, path.nextCheckNanos)) search(path);
@@ -161,7 +161,7 @@ final class Paths {
         path.largePackets = 0;
         if (path.check != null && path.check.packetBytes >= maxBytes) return;
         startCheck(path, maxBytes);
-        carriers.probeUdp(path.peer, path.token, maxBytes);
+        packetSender.probeUdp(path.peer, path.token, maxBytes);
     }
 
     private boolean isConfirmed(Path path) {
@@ -175,7 +175,7 @@ final class Paths {
     }
 
     private boolean isWorse(Path path) {
-        return !path.carrier.equals(path.preferred) || path.hasTcpFailed();
+        return !path.route.equals(path.preferred) || path.hasTcpFailed();
     }
 
     // ---- checks
@@ -185,7 +185,7 @@ final class Paths {
         Path path = open(peer);
         if (path == null || path.check != null) return;
         startCheck(path, MIN_PACKET_BYTES);
-        probe(path, path.carrier);
+        probe(path, path.route);
     }
 
     private PathCheck startCheck(Path path, int packetBytes) {
@@ -198,12 +198,12 @@ final class Paths {
         return check;
     }
 
-    private void probe(Path path, Carrier carrier) {
-        carriers.send(path.peer, carrier, new PathProbe(path.token, MIN_PACKET_BYTES, 0));
+    private void probe(Path path, Route route) {
+        packetSender.send(path.peer, route, new PathProbe(path.token, MIN_PACKET_BYTES, 0));
     }
 
     private void nextRound(Path path, PathCheck check) {
-        long answerDueNanos = carriers.handshakeEndNanos(path.peer) + context.timeoutNanos;
+        long answerDueNanos = packetSender.handshakeEndNanos(path.peer) + context.timeoutNanos;
         if (answerDueNanos > context.nowNanos && !path.hasTcpFailed()) {
             timers.set(new Timer(path, false), answerDueNanos);
             return;
@@ -216,29 +216,28 @@ final class Paths {
             if (check.ackedBytes == 0) onUnreachable(path);
         } else {
             timers.set(new Timer(path, false), context.nowNanos + context.timeoutNanos);
-            if (path.carrier.isUdp() && check.packetBytes > MIN_PACKET_BYTES)
-                carriers.probeUdp(path.peer, path.token, check.packetBytes);
-            if (check.ackedBytes == 0) probeCarriers(path, check);
+            if (path.route.isUdp() && check.packetBytes > MIN_PACKET_BYTES)
+                packetSender.probeUdp(path.peer, path.token, check.packetBytes);
+            if (check.ackedBytes == 0) probeRoutes(path, check);
             else if (check.round >= TCP_ROUND) probeSmallerSizes(path, check);
         }
     }
 
-    private void probeCarriers(Path path, PathCheck check) {
-        probe(path, path.carrier);
-        if (!path.carrier.equals(path.preferred)) probe(path, path.preferred);
+    private void probeRoutes(Path path, PathCheck check) {
+        probe(path, path.route);
+        if (!path.route.equals(path.preferred)) probe(path, path.preferred);
         if (check.round >= TCP_ROUND && !check.isEscalated && escalated < MAX_ESCALATED && mayEscalate()) {
             check.isEscalated = true;
             escalated++;
         }
         if (!check.isEscalated) return;
-        if (!path.carrier.isTcp() && !path.preferred.isTcp() && check.round % TCP_ROUND == 0) probe(path, Carrier.TCP);
-        if (check.round < RELAY_ROUND && !path.carrier.isRelay() || !context.isLiveMember(path.peer)) return;
+        if (!path.route.isTcp() && !path.preferred.isTcp() && check.round % TCP_ROUND == 0) probe(path, Route.TCP);
+        if (check.round < RELAY_ROUND && !path.route.isRelay() || !context.isLiveMember(path.peer)) return;
         int asked = 0;
         Address proven = lastRelay;
-        if (proven != null && !proven.equals(path.peer) && context.isLiveMember(proven))
-            probe(path, Carrier.via(proven));
+        if (proven != null && !proven.equals(path.peer) && context.isLiveMember(proven)) probe(path, Route.via(proven));
         for (Address relay : context.host.sampleRelays(RELAYS_PER_ROUND + 1))
-            if (!relay.equals(path.peer) && asked++ < RELAYS_PER_ROUND) probe(path, Carrier.via(relay));
+            if (!relay.equals(path.peer) && asked++ < RELAYS_PER_ROUND) probe(path, Route.via(relay));
     }
 
     /** In an overload every path is silent at times, and trying TCP and relays for each would keep it going. */
@@ -255,8 +254,8 @@ final class Paths {
             byToken.put(check.searchToken, path);
         }
         for (int bytes : PathCheck.sizesBetween(check.ackedBytes, check.packetBytes))
-            carriers.probeUdp(path.peer, path.token, bytes);
-        carriers.probeUdp(path.peer, check.searchToken, MIN_PACKET_BYTES);
+            packetSender.probeUdp(path.peer, path.token, bytes);
+        packetSender.probeUdp(path.peer, check.searchToken, MIN_PACKET_BYTES);
     }
 
     private void endSearch(Path path, PathCheck check) {
@@ -287,12 +286,12 @@ final class Paths {
     // ---- evidence
 
     /** Handles an ack. Returns false if it is for no path. */
-    boolean onAck(PathAck ack, Carrier via) {
+    boolean onAck(PathAck ack, Route via) {
         Path path = byToken.get(ack.token());
         if (path == null) return false;
         if (ack.token() != path.token && path.check != null) path.check.isSearchAcked = true;
         if (ack.packetBytes() == PathAck.NO_UDP && !path.preferred.isTcp()) {
-            path.preferred = Carrier.TCP;
+            path.preferred = Route.TCP;
             path.preferredFailures = 0;
         }
         onRoundTrip(path, via.anyStream(), ack.packetBytes());
@@ -313,17 +312,17 @@ final class Paths {
     void onUdpRoundTrip(Address peer) {
         onUdpWorks();
         Path path = paths.get(peer);
-        if (path != null && !path.carrier.isUdp()) onRoundTrip(path, Carrier.UDP, MIN_PACKET_BYTES);
+        if (path != null && !path.route.isUdp()) onRoundTrip(path, Route.UDP, MIN_PACKET_BYTES);
     }
 
-    private void onRoundTrip(Path path, Carrier via, int packetBytes) {
+    private void onRoundTrip(Path path, Route via, int packetBytes) {
         PathCheck check = path.check;
-        boolean changes = !via.equals(path.carrier);
+        boolean changes = !via.equals(path.route);
         boolean needsOther = check != null && check.isEscalated && check.ackedBytes == 0;
-        if (changes && !via.isBetterThan(path.carrier) && !needsOther) return;
+        if (changes && !via.isBetterThan(path.route) && !needsOther) return;
         if (via.isUdp()) path.preferred = preferred;
         if (via.isUdp()) onUdpWorks();
-        else if (path.carrier.isUdp() && via.isTcp() && path.preferred.isUdp()) tcpOnlyPeers++;
+        else if (path.route.isUdp() && via.isTcp() && path.preferred.isUdp()) tcpOnlyPeers++;
         if (via.isRelay()) lastRelay = via.relay();
         if (changes) switchTo(path, via);
         path.confirmedNanos = context.nowNanos;
@@ -347,19 +346,19 @@ final class Paths {
         if (packetBytes == context.settings.maxPacketBytes()) path.failedSearches = 0;
     }
 
-    private void switchTo(Path path, Carrier carrier) {
-        if (carrier.equals(path.preferred)) path.preferredFailures = 0;
-        else if (path.carrier.isBetterThan(carrier)) restartRetests(path);
-        path.carrier = carrier;
+    private void switchTo(Path path, Route route) {
+        if (route.equals(path.preferred)) path.preferredFailures = 0;
+        else if (path.route.isBetterThan(route)) restartRetests(path);
+        path.route = route;
         path.confirmedNanos = Path.NEVER;
     }
 
     /** Handles a peer's probe. If that has come a worse way, the better one has failed, probably in both directions. */
-    void onProbe(Address peer, Carrier via) {
+    void onProbe(Address peer, Route via) {
         Path path = preferred.isBetterThan(via) ? open(peer) : paths.get(peer);
         if (path == null) return;
         path.nextCheckNanos = Path.NEVER;
-        if (path.carrier.isBetterThan(via) && !isConfirmed(path) && path.check == null) switchTo(path, via.anyStream());
+        if (path.route.isBetterThan(via) && !isConfirmed(path) && path.check == null) switchTo(path, via.anyStream());
     }
 
     void onTcpResult(Address peer, boolean works) {
@@ -377,7 +376,7 @@ final class Paths {
      */
     boolean givesUpConnection(Address peer, long stalledSinceNanos) {
         Path path = open(peer);
-        if (path == null || path.carrier.isTcp() || !context.isLiveMember(peer)) return true;
+        if (path == null || path.route.isTcp() || !context.isLiveMember(peer)) return true;
         if (path.confirmedNanos > stalledSinceNanos + 2 * context.timeoutNanos)
             return context.nowNanos - path.confirmedNanos >= context.timeoutNanos;
         if (context.nowNanos >= path.nextCheckNanos) verify(peer);
@@ -395,17 +394,17 @@ final class Paths {
         timers.cancel(new Timer(path, true));
         // A failure counts only if the peer answered meanwhile. Otherwise it may have been down or partitioned.
         if (path.retests > 0 && path.confirmedNanos >= path.retestedNanos) {
-            if (!path.carrier.equals(path.preferred)) path.preferredFailures++;
+            if (!path.route.equals(path.preferred)) path.preferredFailures++;
             if (path.tcpFailedNanos >= path.retestedNanos) path.tcpFailures++;
             reporter.update(path);
         }
         path.retestedNanos = context.nowNanos;
         path.nextRetestNanos =
                 context.nowNanos + context.jitteredNanos(Backoff.delay(1, ++path.retests, MAX_RETEST_TIMEOUTS));
-        if (!path.carrier.equals(path.preferred)) probe(path, path.preferred);
+        if (!path.route.equals(path.preferred)) probe(path, path.preferred);
         if (!context.isLiveMember(path.peer)) return;
         if (path.hasTcpFailed() && !path.isProbingTcp) probeTcp(path);
-        else if (path.carrier.isRelay() && !path.hasTcpFailed() && path.preferred.isUdp()) probe(path, Carrier.TCP);
+        else if (path.route.isRelay() && !path.hasTcpFailed() && path.preferred.isUdp()) probe(path, Route.TCP);
         if (context.nowNanos >= path.nextCheckNanos) verify(path.peer);
     }
 
@@ -415,7 +414,7 @@ final class Paths {
             path.isProbingTcp = false;
             if (!paths.containsKey(path.peer)) return;
             onTcpResult(path.peer, works);
-            if (works && path.carrier.isRelay()) probe(path, Carrier.TCP);
+            if (works && path.route.isRelay()) probe(path, Route.TCP);
         });
     }
 
@@ -428,7 +427,7 @@ final class Paths {
         path.resetFailures();
         path.preferred = preferred; // a new process may have UDP
         timers.cancel(new Timer(path, true));
-        if (path.carrier.isRelay()) switchTo(path, preferred);
+        if (path.route.isRelay()) switchTo(path, preferred);
         reporter.update(path);
     }
 
@@ -477,7 +476,7 @@ final class Paths {
             long idleNanos = context.nowNanos - path.usedNanos;
             if (idleNanos < SWEEP_INTERVAL_NANOS) continue;
             boolean isUnused = idleNanos >= retentionNanos(path) && path.check == null;
-            if (isUnused && path.carrier.equals(preferred) && !path.hasTcpFailed()
+            if (isUnused && path.route.equals(preferred) && !path.hasTcpFailed()
                     || context.host.memberAt(path.peer) == null) remove(path.peer);
         }
         sweepNanos = paths.isEmpty() ? Long.MAX_VALUE : context.nowNanos + SWEEP_INTERVAL_NANOS;

@@ -254,7 +254,7 @@ final class Streams {
 
     private void write(Stream stream, ByteBuffer frame) {
         stream.writtenBytes += frame.remaining();
-        Address peer = stream.handler instanceof Connection connection ? connection.peer() : null;
+        Address peer = stream.handler instanceof PooledConnection connection ? connection.peer() : null;
         context.countSent(peer == null ? stream.remote : peer, frame.remaining());
         context.effects.add(new Effect.WriteStream(stream.id, frame));
     }

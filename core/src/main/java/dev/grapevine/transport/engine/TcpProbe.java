@@ -20,11 +20,11 @@ final class TcpProbe implements Stream.Handler {
         Stream stream = streams.open(
                 to,
                 context.host.receiverTag(to),
-                Connection.CONNECT_TIMEOUTS * context.timeoutNanos,
+                PooledConnection.CONNECT_TIMEOUTS * context.timeoutNanos,
                 new TcpProbe(streams, callback));
         long handshakeNanos = context.settings.dialsTls() ? Transport.HANDSHAKE_TIMEOUT_NANOS : 0;
         streams.setDeadline(
-                stream, context.nowNanos + handshakeNanos + Connection.STALL_TIMEOUTS * context.timeoutNanos);
+                stream, context.nowNanos + handshakeNanos + PooledConnection.STALL_TIMEOUTS * context.timeoutNanos);
     }
 
     @Override

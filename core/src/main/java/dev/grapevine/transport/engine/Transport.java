@@ -76,7 +76,7 @@ public final class Transport {
     private final Streams streams;
     private final ConnectionPool pool;
     private final PairwiseSessions pairwise;
-    private final Carriers carriers;
+    private final PacketSender packetSender;
     private final Paths paths;
     private final PacketWriter writer;
     private final Channels channels;
@@ -92,11 +92,11 @@ public final class Transport {
         streams = new Streams(context);
         pool = new ConnectionPool(context, streams, new PoolListener());
         pairwise = new PairwiseSessions(context, pool, config.sessionIdleNanos());
-        carriers = new Carriers(context, streams, pool, pairwise, config.sessionIdleNanos(), this::directCarrier);
-        paths = new Paths(context, carriers, streams, this::resend);
-        writer = new PacketWriter(context, paths, carriers, inbox);
+        packetSender = new PacketSender(context, streams, pool, pairwise, config.sessionIdleNanos(), this::directRoute);
+        paths = new Paths(context, packetSender, streams, this::resend);
+        writer = new PacketWriter(context, paths, packetSender, inbox);
         channels = new Channels(context, paths, writer, inbox, pool::isReady, this::sendReliably, failedPeers::add);
-        diagnoses = new Diagnoses(context, carriers, streams);
+        diagnoses = new Diagnoses(context, packetSender, streams);
     }
 
     // ---- inputs
@@ -117,7 +117,7 @@ public final class Transport {
         if (hasMoved) pairwise.rekeyAll();
         if (hasMoved || hasNewAlternate) removePathsToSelf(self);
         inbox.begin();
-        carriers.begin(members);
+        packetSender.begin(members);
     }
 
     /** A failed member may have had an address before this node moved to it. Its path would lead here, and look alive. */
@@ -135,7 +135,7 @@ public final class Transport {
     public boolean handle(Input input) {
         switch (input) {
             case Input.Datagram(Address from, ByteBuffer packet) -> {
-                return context.usesUdp() && carriers.onDatagram(from, packet, inbox);
+                return context.usesUdp() && packetSender.onDatagram(from, packet, inbox);
             }
             case Input.StreamAccepted(long stream, Address from) -> pool.onAccepted(stream, from);
             case Input.StreamConnected(long stream) -> streams.onConnected(stream);
@@ -198,24 +198,24 @@ public final class Transport {
         Source from = arrival.source();
         switch (message) {
             case PathProbe probe -> {
-                paths.onProbe(from.sender(), arrival.carrier());
+                paths.onProbe(from.sender(), arrival.route());
                 int packetBytes = context.usesUdp() ? probe.packetBytes() : PathAck.NO_UDP;
                 writer.add(from.replyTo(), MESSAGE_TYPE, new PathAck(probe.token(), packetBytes), false);
             }
             case PathAck ack -> {
-                if (!paths.onAck(ack, arrival.carrier())) diagnoses.onAck(ack, arrival.carrier());
+                if (!paths.onAck(ack, arrival.route())) diagnoses.onAck(ack, arrival.route());
             }
             case Forward forward when from.isTool() -> reject(from);
             case Forwarded forwarded when from.isTool() -> reject(from);
             case Segment segment when from.isTool() || claimsOtherAddress(from) -> reject(from);
             case Forward(Address to, byte[] body) -> {
-                boolean isOneHop = !arrival.carrier().isRelay() && !to.equals(context.self.address());
+                boolean isOneHop = !arrival.route().isRelay() && !to.equals(context.self.address());
                 boolean wouldExpose = arrival.protection() != Protection.NONE && context.sendsWith() == Protection.NONE;
                 if (isOneHop
                         && !wouldExpose
                         && context.isLiveMember(to)
                         && inbox.believes(from.sender(), arrival.protection()))
-                    carriers.sendOneHop(to, new Forwarded(from.sender(), body, arrival.protection()));
+                    packetSender.sendOneHop(to, new Forwarded(from.sender(), body, arrival.protection()));
             }
             case Forwarded forwarded -> inbox.onForwarded(forwarded, arrival);
             case Segment segment -> channels.onSegment(segment, arrival);
@@ -223,7 +223,7 @@ public final class Transport {
             case TransportMessage.KeyRequest request -> {
                 Stream stream = tlsStream(arrival);
                 if (stream != null)
-                    carriers.send(from.sender(), arrival.carrier(), pairwise.grant(from.sender(), stream));
+                    packetSender.send(from.sender(), arrival.route(), pairwise.grant(from.sender(), stream));
             }
             case TransportMessage.UdpKeys keys -> {
                 Stream stream = tlsStream(arrival);
@@ -237,7 +237,7 @@ public final class Transport {
     /** Returns the TLS stream of a key exchange; null if there is none, or it has had so many that they would displace others' sessions. */
     private @Nullable Stream tlsStream(Inbox.Arrival arrival) {
         Stream stream =
-                arrival.source().peer() == null || !context.usesUdp() ? null : streams.get(arrival.carrier().stream());
+                arrival.source().peer() == null || !context.usesUdp() ? null : streams.get(arrival.route().stream());
         if (stream == null || ++stream.keyExchanges <= PairwiseSessions.MAX_PER_STREAM) return stream;
         streams.finish(stream.id);
         return null;
@@ -256,14 +256,15 @@ public final class Transport {
         TypedMessage typed = new TypedMessage(type, message);
         context.count(typed);
         if (delivery != Delivery.DIRECT && typed.sizeBytes() > maxDatagramBytes()) paths.onLargeMessage(to);
-        Carrier reply = delivery == Delivery.DIRECT ? inbox.replyCarrier(to) : null;
+        Route reply = delivery == Delivery.DIRECT ? inbox.replyRoute(to) : null;
         if (reply == null || context.host.memberAt(to) != null) return sendReliably(to, typed);
-        carriers.send(to, reply, encode(typed)); // the address may be a NAT's, so IP fragmentation is the best chance
+        packetSender.send(
+                to, reply, encode(typed)); // the address may be a NAT's, so IP fragmentation is the best chance
         return true;
     }
 
     private boolean sendReliably(Address to, Encodable messages) {
-        Connection connection = pool.find(to);
+        PooledConnection connection = pool.find(to);
         boolean lacksTcp = paths.hasTcpFailed(to) && (connection == null || !connection.isReady())
                 || connection != null && connection.isBypassed();
 
@@ -300,11 +301,11 @@ public final class Transport {
         if (overTcp || !context.usesUdp()) {
             Runnable onReply = context.settings.dialsTls() ? () -> {} : paths::onJoinedOverTcp; // UDP was not tried
             new Exchange(context, streams, inbox, -1, request, onReply)
-                    .open(to, 0, Connection.CONNECT_TIMEOUTS * context.timeoutNanos);
+                    .open(to, 0, PooledConnection.CONNECT_TIMEOUTS * context.timeoutNanos);
         } else {
             writer.flush();
             context.count(request);
-            carriers.sendJoin(to, encode(request));
+            packetSender.sendJoin(to, encode(request));
         }
     }
 
@@ -343,13 +344,13 @@ public final class Transport {
 
     // ---- paths
 
-    private Carrier directCarrier(Address to) {
-        return paths.carrier(to, false);
+    private Route directRoute(Address to) {
+        return paths.route(to, false);
     }
 
     /** Returns whether {@link Delivery#DIRECT} messages to this address take TCP. */
     public boolean usesTcp(Address to) {
-        return directCarrier(to).isTcp();
+        return directRoute(to).isTcp();
     }
 
     /**
@@ -358,13 +359,13 @@ public final class Transport {
      * @return the round-trip time without the time that it took to connect
      */
     public long onRoundTrip(Address peer, long elapsedNanos) {
-        Carrier carrier = inbox.replyCarrier(peer);
-        if (carrier != null && carrier.isUdp()) {
-            carriers.markValidated(peer);
+        Route route = inbox.replyRoute(peer);
+        if (route != null && route.isUdp()) {
+            packetSender.markValidated(peer);
             paths.onUdpRoundTrip(peer);
             return elapsedNanos;
         }
-        Connection connection = pool.find(peer);
+        PooledConnection connection = pool.find(peer);
         return connection == null ? elapsedNanos : Math.min(elapsedNanos, context.nowNanos - connection.readyNanos());
     }
 
@@ -391,8 +392,8 @@ public final class Transport {
 
     /** Returns whether the message being handled came from {@link Source#replyTo}, and did not just claim to. */
     public boolean hasProvenAddress(Source from) {
-        Carrier carrier = inbox.replyCarrier(from.replyTo());
-        return from.isValidated() && (from.exchange() != 0 || carrier != null && carrier.isUdp());
+        Route route = inbox.replyRoute(from.replyTo());
+        return from.isValidated() && (from.exchange() != 0 || route != null && route.isUdp());
     }
 
     /** Returns the paths to live members that are {@linkplain PathStatus#isDegraded degraded}. */
@@ -404,14 +405,14 @@ public final class Transport {
 
     /** Records the identity of a member that appeared in a valid packet. */
     public void onMemberSeen(Member member) {
-        carriers.onMemberSeen(member);
+        packetSender.onMemberSeen(member);
     }
 
     /** Handles a change of the member list, which the host already reflects; {@code before} is null for a join. */
     public void onMemberChanged(@Nullable Member before, Member member) {
         if (before != null) removePathUnlessMain(before.address());
         if (before != null && context.host.knowsAllMembers() && context.host.memberAt(before.address()) == null)
-            carriers.forget(before.address());
+            packetSender.forget(before.address());
         Address alternate = member.alternateAddress();
         if (alternate != null)
             removePathUnlessMain(alternate); // the record of a failed member changes without an event
@@ -449,7 +450,7 @@ public final class Transport {
      */
     public void changeKeys(UnaryOperator<EncryptionKeys> change, boolean changesPrimary) {
         context.keyedEnvelope().changeKeys(change);
-        if (changesPrimary) carriers.onKeyChanged();
+        if (changesPrimary) packetSender.onKeyChanged();
     }
 
     /** Applies a change of the TLS configuration. */
@@ -474,7 +475,7 @@ public final class Transport {
 
     /** Returns until when a TLS handshake has held back {@link Delivery#DIRECT} messages to this address: now if it still does. */
     public long handshakeEndNanos(Address to) {
-        return carriers.handshakeEndNanos(to);
+        return packetSender.handshakeEndNanos(to);
     }
 
     /** Like {@link #handshakeEndNanos}, for any address. */
@@ -490,8 +491,8 @@ public final class Transport {
     /** Counts the message being handled as bad, and closes its stream without an ack, so that its sender knows of the loss. */
     public void reject(Source from) {
         context.onBadPacket(Reason.BAD_VALUE, from.replyTo());
-        Carrier carrier = inbox.replyCarrier(from.replyTo());
-        Stream stream = carrier == null ? null : streams.get(carrier.stream());
+        Route route = inbox.replyRoute(from.replyTo());
+        Stream stream = route == null ? null : streams.get(route.stream());
         if (stream == null) return;
         stream.isRefused = true;
         streams.finish(stream.id);
@@ -555,7 +556,7 @@ public final class Transport {
 
     private final class PoolListener implements ConnectionPool.Listener {
         @Override
-        public boolean onPacket(Connection connection, Stream stream, ByteBuffer body) {
+        public boolean onPacket(PooledConnection connection, Stream stream, ByteBuffer body) {
             return inbox.onConnection(body, stream, connection, pool);
         }
 
@@ -572,8 +573,8 @@ public final class Transport {
         @Override
         public boolean hasOtherWay(Address peer) {
             return context.isLiveMember(peer)
-                    && !paths.carrier(peer, true).isTcp()
-                    && carriers.handshakeEndNanos(peer) < context.nowNanos
+                    && !paths.route(peer, true).isTcp()
+                    && packetSender.handshakeEndNanos(peer) < context.nowNanos
                     && (!context.host.isCongested() || paths.isConfirmed(peer));
         }
 

@@ -110,7 +110,7 @@ final class TransportContext {
         return Math.min(BASE_PACKET_BYTES, settings.maxPacketBytes());
     }
 
-    /** Returns the space for messages in a packet of this size, whichever carrier it takes. */
+    /** Returns the space for messages in a packet of this size, whichever route it takes. */
     int capacityBytes(int packetBytes) {
         boolean mayEncrypt = keyedEnvelope().isEncrypted() || settings.tls() != null;
         return packetBytes

@@ -19,7 +19,7 @@ sealed interface TransportMessage extends Encodable {
     }
 
     /**
-     * Asks for a {@link PathAck} on the same carrier.
+     * Asks for a {@link PathAck} on the same route.
      *
      * @param token identifies the path at the sender, and cannot be guessed
      * @param packetBytes the packet size that an ack confirms

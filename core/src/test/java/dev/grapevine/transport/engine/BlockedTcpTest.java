@@ -30,7 +30,7 @@ class BlockedTcpTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {2, 2 * Connection.CONNECT_TIMEOUTS})
+    @ValueSource(ints = {2, 2 * PooledConnection.CONNECT_TIMEOUTS})
     void onlyTheFirstMessageWaitsForAConnection(int timeoutsLater) {
         a.losesTcpTo = to -> true;
         a.send(b, 10, RELIABLE);
@@ -44,7 +44,7 @@ class BlockedTcpTest {
     void aConnectionThatIsStillOpeningDoesNotHoldUpMessages() {
         a.losesTcpTo = to -> true;
         a.send(b, 10, RELIABLE);
-        net.run(2 * Connection.CONNECT_TIMEOUTS * TIMEOUT);
+        net.run(2 * PooledConnection.CONNECT_TIMEOUTS * TIMEOUT);
         a.losesUdpTo = to -> true;
         a.act(t -> t.verifyPath(b.address()));
         net.run(2 * TIMEOUT); // the check tries TCP

@@ -50,7 +50,7 @@ class ConnectionLifetimeTest {
     void aFullyAckedConnectionIsNotSuspectedOfAStall() {
         connect();
         a.effects.clear();
-        net.run(2 * Connection.STALL_TIMEOUTS * TIMEOUT);
+        net.run(2 * PooledConnection.STALL_TIMEOUTS * TIMEOUT);
         assertThat(a.effects).isEmpty();
     }
 
@@ -61,11 +61,11 @@ class ConnectionLifetimeTest {
         net.run(10 * HOP);
         b.losesUdpTo = b.losesTcpTo = to -> true;
         a.send(b, 20, RELIABLE);
-        net.run(2 * Connection.STALL_TIMEOUTS * TIMEOUT);
+        net.run(2 * PooledConnection.STALL_TIMEOUTS * TIMEOUT);
         assertThat(a.failures).isEmpty();
 
         b.losesUdpTo = to -> false;
-        net.run(2 * Connection.STALL_TIMEOUTS * TIMEOUT);
+        net.run(2 * PooledConnection.STALL_TIMEOUTS * TIMEOUT);
         assertThat(a.failures).containsExactly(b.address());
     }
 

@@ -11,8 +11,8 @@ import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.recording.ContentHash;
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.sim.Traffic;
 import dev.grapevine.stack.NodeMachine;
@@ -92,7 +92,7 @@ final class NodeLog {
     /** Reads the events in a recording that cannot be replayed. Returns the time of its last input. */
     private long readEvents(Recording recording) throws IOException {
         long last = 0;
-        for (Entry.Handled next; (next = recording.next()) != null; last = next.nowNanos())
+        for (RecordingEntry.Handled next; (next = recording.next()) != null; last = next.nowNanos())
             for (MembershipEvent event : recording.membershipEvents())
                 if (event instanceof MemberChanged) published.add(new Published(next.nowNanos(), event));
         return last;

@@ -1,9 +1,9 @@
 package dev.grapevine.sim.replay;
 
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryDecoder;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
+import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.recording.RecordingException;
 import dev.grapevine.sim.internal.Rng;
 import dev.grapevine.stack.NodeMachine;
@@ -19,7 +19,7 @@ public final class NodeReplay {
      * @throws RecordingException if the recording is of another machine type or version
      * @throws MissingKeyException if one of the node's encryption keys is missing
      */
-    public static NodeMachine machine(Entry.Header header, KeyFinder keys) {
+    public static NodeMachine machine(RecordingEntry.Header header, KeyFinder keys) {
         if (!header.machine().equals(NodeMachine.KIND))
             throw new RecordingException("unsupported machine type in recording: " + header.machine());
         NodeSettings settings = settings(header, keys);
@@ -27,7 +27,7 @@ public final class NodeReplay {
     }
 
     /** Returns the node's settings. */
-    public static NodeSettings settings(Entry.Header header, KeyFinder keys) {
+    public static NodeSettings settings(RecordingEntry.Header header, KeyFinder keys) {
         return EntryDecoder.settings(header, NodeSettings.class, keys);
     }
 }

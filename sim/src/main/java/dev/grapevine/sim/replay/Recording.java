@@ -1,9 +1,9 @@
 package dev.grapevine.sim.replay;
 
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryDecoder;
 import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.recording.RecordingException;
 import dev.grapevine.wire.EncryptionKeys;
 import java.io.IOException;
@@ -27,7 +27,7 @@ public final class Recording {
     private final Path folder;
     private final List<Path> segments;
     private final KeyFinder keys;
-    private final Entry.Header header;
+    private final RecordingEntry.Header header;
     private int nextSegment;
     private @Nullable EntryDecoder decoder;
     private String segmentName = "";
@@ -41,7 +41,7 @@ public final class Recording {
         this.folder = folder;
         this.segments = segments;
         this.keys = keys;
-        Entry.Header first = openNext();
+        RecordingEntry.Header first = openNext();
         if (first == null) throw new RecordingException(segments.getFirst() + " ends before its first record");
         this.header = first;
         this.nextInputIndex = first.firstInput();
@@ -108,7 +108,7 @@ public final class Recording {
     }
 
     /** Returns the header of the oldest remaining segment. */
-    public Entry.Header header() {
+    public RecordingEntry.Header header() {
         return header;
     }
 
@@ -134,28 +134,28 @@ public final class Recording {
      *
      * @throws RecordingException if the data is corrupt; the message names the file and offset
      */
-    public Entry.@Nullable Handled next() throws IOException {
+    public RecordingEntry.@Nullable Handled next() throws IOException {
         while (true) {
-            Entry entry = entry();
+            RecordingEntry entry = entry();
             switch (entry) {
                 case null -> {
                     return null;
                 }
-                case Entry.Handled handled -> {
+                case RecordingEntry.Handled handled -> {
                     nextInputIndex++;
                     return handled;
                 }
-                case Entry.Gap(long count) -> {
+                case RecordingEntry.Gap(long count) -> {
                     nextInputIndex += count;
                     missingInputs += count;
                 }
-                case Entry.End(long inputs) -> {
+                case RecordingEntry.End(long inputs) -> {
                     if (inputs != nextInputIndex)
                         throw new RecordingException(segmentName + ": " + inputs + " inputs were recorded, but only "
                                 + nextInputIndex + " were read");
                     closedCleanly = true;
                 }
-                case Entry.Header unexpected ->
+                case RecordingEntry.Header unexpected ->
                     throw new RecordingException(segmentName + ": a header within a segment");
             }
         }
@@ -191,10 +191,10 @@ public final class Recording {
         return closedCleanly;
     }
 
-    private @Nullable Entry entry() throws IOException {
+    private @Nullable RecordingEntry entry() throws IOException {
         while (decoder != null) {
             recordOffset = decoder.offset();
-            Entry entry = decoder.next();
+            RecordingEntry entry = decoder.next();
             if (entry != null) return entry;
             boolean last = nextSegment == segments.size();
             if (decoder.tornBytes() > 0 && !last)
@@ -202,7 +202,7 @@ public final class Recording {
                         segmentName + " is damaged: it ends within the record at byte " + decoder.offset());
             tornBytes = decoder.tornBytes();
             if (last) return null;
-            Entry.Header next = openNext();
+            RecordingEntry.Header next = openNext();
             if (next == null) { // the last segment is truncated in its header
                 tornBytes = decoder == null ? 0 : decoder.tornBytes();
                 return null;
@@ -216,7 +216,7 @@ public final class Recording {
         return null;
     }
 
-    private Entry.@Nullable Header openNext() throws IOException {
+    private RecordingEntry.@Nullable Header openNext() throws IOException {
         Path file = segments.get(nextSegment++);
         segmentName = folder.getFileName() + "/" + file.getFileName();
         long size = Files.size(file);
@@ -224,12 +224,12 @@ public final class Recording {
             throw new RecordingException(segmentName + " is too large for a segment: " + size + " bytes");
         EntryDecoder opened = new EntryDecoder(ByteBuffer.wrap(Files.readAllBytes(file)), segmentName, keys);
         decoder = opened;
-        Entry first = opened.next();
+        RecordingEntry first = opened.next();
         if (first == null) {
             if (nextSegment == segments.size()) return null;
             throw new RecordingException(segmentName + " is damaged: it ends within its first record");
         }
-        if (first instanceof Entry.Header segmentHeader) return segmentHeader;
+        if (first instanceof RecordingEntry.Header segmentHeader) return segmentHeader;
         throw new RecordingException(segmentName + " does not begin with a header");
     }
 }

@@ -7,8 +7,8 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.recording.EffectHash;
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.InputResult;
+import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.recording.Unrecordable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,8 +39,8 @@ public final class Replay {
     private State state = State.RUNNING;
     private @Nullable Divergence divergence;
     private @Nullable String incompleteReason;
-    private Entry.@Nullable Handled next;
-    private Entry.@Nullable Handled last;
+    private RecordingEntry.@Nullable Handled next;
+    private RecordingEntry.@Nullable Handled last;
     private long inputs;
 
     /**
@@ -99,7 +99,7 @@ public final class Replay {
      */
     public @Nullable Input step() throws IOException {
         effects.clear();
-        Entry.Handled current = next;
+        RecordingEntry.Handled current = next;
         if (current == null || state != State.RUNNING) return null;
         if (current.input() instanceof Input.CommandReceived(long id, Command command)
                 && command instanceof Unrecordable(String type, String reason)) {
@@ -154,7 +154,7 @@ public final class Replay {
         }
     }
 
-    private void compare(Entry.Handled current, @Nullable RuntimeException thrown) {
+    private void compare(RecordingEntry.Handled current, @Nullable RuntimeException thrown) {
         InputResult recorded = current.result();
         String detail = findMismatch(recorded, thrown);
         if (detail == null && recorded.nextDeadlineNanos() != machine.nextDeadlineNanos())

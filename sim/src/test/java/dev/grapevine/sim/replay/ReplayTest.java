@@ -8,9 +8,9 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryEncoder;
 import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.recording.RecordingException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -63,7 +63,7 @@ class ReplayTest {
     private void header(int segment, long firstInput) {
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
         byte[] settings = EntryEncoder.settings(new Settings(1));
-        put(encoder.header(new Entry.Header("sum", "it", 77, segment, firstInput, 5, 6, settings)));
+        put(encoder.header(new RecordingEntry.Header("sum", "it", 77, segment, firstInput, 5, 6, settings)));
     }
 
     private void put(ByteBuffer record) {
@@ -186,7 +186,7 @@ class ReplayTest {
     void unknownMachineTypeIsRejected() throws IOException {
         header(0, 0);
         writeSegment(0);
-        Entry.Header header = Recording.open(folder, KeyFinder.NONE).header();
+        RecordingEntry.Header header = Recording.open(folder, KeyFinder.NONE).header();
         assertThatThrownBy(() -> NodeReplay.machine(header, KeyFinder.NONE))
                 .isInstanceOf(RecordingException.class)
                 .hasMessageContaining("unsupported machine type in recording: sum");

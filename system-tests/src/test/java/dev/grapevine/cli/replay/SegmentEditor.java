@@ -1,9 +1,9 @@
 package dev.grapevine.cli.replay;
 
-import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryDecoder;
 import dev.grapevine.recording.EntryEncoder;
 import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.recording.RecordingEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -53,8 +53,8 @@ final class SegmentEditor {
         long inputIndex = -1;
         while (true) {
             int offset = decoder.offset();
-            Entry entry = decoder.next();
-            if (!(entry instanceof Entry.Handled handled)) {
+            RecordingEntry entry = decoder.next();
+            if (!(entry instanceof RecordingEntry.Handled handled)) {
                 if (entry == null) throw new IllegalStateException("no such datagram");
                 continue;
             }
@@ -84,8 +84,9 @@ final class SegmentEditor {
         replaceHeader(file, old -> header(old, inputIndex, old.seed(), old.settings()));
     }
 
-    private static Entry.Header header(Entry.Header old, long firstInput, long seed, byte[] settings) {
-        return new Entry.Header(
+    private static RecordingEntry.Header header(
+            RecordingEntry.Header old, long firstInput, long seed, byte[] settings) {
+        return new RecordingEntry.Header(
                 old.machine(),
                 old.name(),
                 old.recording(),
@@ -96,10 +97,10 @@ final class SegmentEditor {
                 settings);
     }
 
-    private static void replaceHeader(Path file, UnaryOperator<Entry.Header> change) throws IOException {
+    private static void replaceHeader(Path file, UnaryOperator<RecordingEntry.Header> change) throws IOException {
         byte[] segment = Files.readAllBytes(file);
         EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "segment", KeyFinder.NONE);
-        Entry.Header old = (Entry.Header) decoder.next();
+        RecordingEntry.Header old = (RecordingEntry.Header) decoder.next();
         ByteBuffer header = new EntryEncoder().header(change.apply(old));
         ByteBuffer changed = ByteBuffer.allocate(8 + header.remaining() + segment.length - decoder.offset());
         changed.putLong(EntryEncoder.MAGIC)

@@ -60,7 +60,7 @@ class SimulatorTrafficIT {
         System.out.printf("| bytes/s | simulated | real |%n| mean | %.0f | %.0f |%n", simulatedMean, realMean);
 
         assertThat(realMean).isCloseTo(simulatedMean, withinPercentage(20));
-        // Start times decide which members relay, so they are compared by rank and not by name.
+        // Start times decide which members forward, so they are compared by rank and not by name.
         Arrays.sort(real);
         Arrays.sort(simulated);
         System.out.printf("| busiest | %.0f | %.0f |%n", simulated[MEMBERS - 1], real[MEMBERS - 1]);

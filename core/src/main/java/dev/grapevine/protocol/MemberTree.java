@@ -1,7 +1,6 @@
-package dev.grapevine.ring;
+package dev.grapevine.protocol;
 
 import dev.grapevine.internal.Recordable;
-import dev.grapevine.protocol.SpanningTree;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -13,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * voters, or whoever asks. Members have their <em>positions</em> in preorder, so a subtree is a range of positions, and
  * takes a few bytes on the wire whatever its size. Immutable.
  */
-public final class RelayTree implements Recordable {
-    /** Up to this size all members are at the top: relays would add a hop, and at best halve the busiest one's load. */
+public final class MemberTree implements Recordable {
+    /** Up to this size all members are at the top: a second level would add a hop, and at best halve the busiest one's load. */
     public static final int MAX_FLAT = 16;
 
     /** The tree without members. */
-    public static final RelayTree EMPTY = new RelayTree(List.of(), 0);
+    public static final MemberTree EMPTY = new MemberTree(List.of(), 0);
 
     private static final int ROOT_ZONE = -1;
 
@@ -53,9 +52,9 @@ public final class RelayTree implements Recordable {
      * Creates the tree.
      *
      * @param peers sorted by name, fewer than 65,535
-     * @param salt gives different trees different relays
+     * @param salt gives different trees different gateways
      */
-    public RelayTree(List<? extends Peer> peers, long salt) {
+    public MemberTree(List<? extends Peer> peers, long salt) {
         this.peers = peers;
         positions = new char[size()];
         indexes = new char[size()];

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * have one. In a second poll the members give up their votes. When all leases that they may have granted have ended,
  * they form the new configuration. With an arbiter, a {@link Takeover} replaces the majority.
  */
-final class Recovery {
+final class QuorumRecovery {
     private static final long MS = 1_000_000;
 
     /** A new epoch lies this far above all known ones, which covers the changes that these members have missed. */
@@ -38,7 +38,7 @@ final class Recovery {
 
     private static final long EPOCHS_PER_MILLI = 1_000;
     // The first member's turn comes after one such wait.
-    private static final long STAGGER_NANOS = PeerCoordination.SETTLE_NANOS;
+    private static final long STAGGER_NANOS = ClaimOwnership.SETTLE_NANOS;
     // Half the default lease: slower members could hardly keep one.
     private static final long POLL_TIMEOUT_NANOS = 2_000 * MS;
 
@@ -62,13 +62,13 @@ final class Recovery {
     private Poll poll = new Poll(0, 0, 0);
     private final Set<String> asked = new TreeSet<>();
     private final Map<String, PollReply> replies = new TreeMap<>();
-    private String blocker = "";
-    private String pollBlocker = ""; // why the members of the last poll could not take over
+    private String waitReason = "";
+    private String pollWaitReason = ""; // why the members of the last poll could not take over
     private boolean usesArbiter;
     private ArbiterRecord challenged = ArbiterRecord.NONE; // what the present poll is to replace
 
     /** @param takeover null without an arbiter */
-    Recovery(@Nullable Takeover takeover) {
+    QuorumRecovery(@Nullable Takeover takeover) {
         this.takeover = takeover;
         usesArbiter = takeover != null;
     }
@@ -87,13 +87,13 @@ final class Recovery {
     /** Called while this node needs no recovery. */
     void onQuorum() {
         reset();
-        pollBlocker = "";
+        pollWaitReason = "";
         if (takeover != null) takeover.reset();
     }
 
     void onConfiguration(Configuration next) {
         current = next;
-        pollBlocker = "";
+        pollWaitReason = "";
         processes = Stream.concat(
                         next.voters().stream(), next.entries().stream().map(Entry::process))
                 .toList();
@@ -163,18 +163,18 @@ final class Recovery {
     }
 
     /** Returns why the ring cannot be recovered; empty if it can. */
-    String blocker() {
-        return blocker.isEmpty() ? pollBlocker : blocker;
+    String waitReason() {
+        return waitReason.isEmpty() ? pollWaitReason : waitReason;
     }
 
-    private String blocker(Set<String> present, int expected, RingMembers members, long nowNanos) {
+    private String waitReason(Set<String> present, int expected, RingMembers members, long nowNanos) {
         return takeover != null && usesArbiter
-                ? takeover.blocker(nowNanos)
-                : majorityBlocker(present, expected, members);
+                ? takeover.waitReason(nowNanos)
+                : majorityWaitReason(present, expected, members);
     }
 
     /** Applies the three conditions for a recovery by these members. */
-    private String majorityBlocker(Set<String> present, int expected, RingMembers members) {
+    private String majorityWaitReason(Set<String> present, int expected, RingMembers members) {
         Set<String> missing = new TreeSet<>(members.failed());
         for (Live member : members.live())
             if (member.ring().expected() > 0 && !present.contains(member.name())) missing.add(member.name());
@@ -194,7 +194,7 @@ final class Recovery {
         missing.removeAll(present);
         if (present.size() < Configuration.majority(expected))
             return tooFew(Configuration.majority(expected), present.size(), missing);
-        if (missing.size() >= Configuration.majority(Configuration.seatsFor(expected))
+        if (missing.size() >= Configuration.majority(Configuration.targetVotersFor(expected))
                 || voters > 0 && presentVoters < Configuration.majority(voters))
             return "no quorum: these unreachable members may have one: " + RingMembers.list(missing)
                     + "; if they are gone for good and the ring runs nowhere else, remove them with grapevine force-leave";
@@ -210,7 +210,7 @@ final class Recovery {
     void advance(int expected, RingMembers members, RingContext context) {
         long now = context.nowNanos();
         if (now < dueNanos) return;
-        dueNanos = now + Lease.RETRY_NANOS;
+        dueNanos = now + MemberLease.RETRY_NANOS;
         gossipDeparted(members, context);
         switch (phase) {
             case IDLE -> startIfDue(expected, members, context);
@@ -253,13 +253,13 @@ final class Recovery {
         // This takes O(N) time, so a member whose turn is far off does it less often.
         dueNanos = Math.max(dueNanos, context.nowNanos() + members.indexOf(context.selfName()) * 2 * MS);
         Set<String> present = present(members);
-        blocker = RingProtocol.membershipBlocker(context.node());
-        if (blocker.isEmpty())
-            blocker = blocker(present, Math.max(expected, members.expected()), members, context.nowNanos());
-        if (blocker.isEmpty() && awaitsSeeds(context))
-            blocker = "waiting for seeds that may have started the ring already";
-        possibleSinceNanos = blocker.isEmpty() ? Math.min(possibleSinceNanos, context.nowNanos()) : Long.MAX_VALUE;
-        if (!blocker.isEmpty()) return;
+        waitReason = RingProtocol.membershipWaitReason(context.node());
+        if (waitReason.isEmpty())
+            waitReason = waitReason(present, Math.max(expected, members.expected()), members, context.nowNanos());
+        if (waitReason.isEmpty() && awaitsSeeds(context))
+            waitReason = "waiting for seeds that may have started the ring already";
+        possibleSinceNanos = waitReason.isEmpty() ? Math.min(possibleSinceNanos, context.nowNanos()) : Long.MAX_VALUE;
+        if (!waitReason.isEmpty()) return;
         long ahead = present.stream()
                 .takeWhile(name -> !name.equals(context.selfName()))
                 .count();
@@ -308,16 +308,16 @@ final class Recovery {
             expected = Math.max(expected, reply.attributes().expected());
             highestToken = Math.max(highestToken, reply.highestToken());
             waitMillis = Math.max(waitMillis, reply.waitMillis());
-            if (current.seatOf(reply.process().id()) >= 0) votersWithMemory++;
+            if (current.voterIndex(reply.process().id()) >= 0) votersWithMemory++;
         }
         if (takeover != null && usesArbiter) {
-            pollBlocker = takeover.blocker(replies, context);
+            pollWaitReason = takeover.waitReason(replies, context);
             if (phase == Phase.ASKING) challenged = takeover.record();
             highestToken = Math.max(highestToken, challenged.epoch());
         }
         if (votersWithMemory >= current.paxosQuorum()
-                || !pollBlocker.isEmpty()
-                || !blocker(replies.keySet(), expected, members, context.nowNanos())
+                || !pollWaitReason.isEmpty()
+                || !waitReason(replies.keySet(), expected, members, context.nowNanos())
                         .isEmpty()) reset();
         else if (phase == Phase.ASKING) {
             // The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts.
@@ -342,7 +342,7 @@ final class Recovery {
         if (entries.isEmpty()) return;
         Configuration first = Planner.first(epoch, entries);
         for (Process voter : first.voters()) context.send(voter.name(), new Commit(first));
-        for (String relay : first.nonVoters().top()) context.send(relay, new Commit(first));
+        for (String top : first.nonVoters().top()) context.send(top, new Commit(first));
     }
 
     long nextDeadlineNanos() {

@@ -16,12 +16,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** A ring with a quorum that is large enough for relays. A relay's fault must cost nobody else a lease. */
-class RelayedLeasesTest {
+/** A ring with a quorum that is large enough to renew through a tree. A parent's fault must cost nobody else a lease. */
+class BatchedLeasesTest {
     private static final int MEMBERS = 40;
 
     /**
-     * A voter's: two to each other voter, one to each zone and each child of a dead relay, a path ack to each of these
+     * A voter's: two to each other voter, one to each zone and each child of a dead parent, a path ack to each of these
      * every two seconds, a probe, an ack, and gossip to three.
      */
     private static final int MAX_PACKETS = 2 * 4 + 2 + 8 + (4 + 2 + 8) / 2 + 2 + 3;
@@ -83,16 +83,16 @@ class RelayedLeasesTest {
     }
 
     @Test
-    void aRelayThatDiesLosesItsKeysAfterOneLease() {
+    void aParentThatDiesLosesItsKeysAfterOneLease() {
         start(builder -> builder);
-        int relay = byLoad(-1).getFirst();
-        cluster.powerOff(relay);
-        byLoad(relay);
+        int parent = byLoad(-1).getFirst();
+        cluster.powerOff(parent);
+        byLoad(parent);
         awaitStable(ofSeconds(1));
     }
 
     @Test
-    void aRelayThatCannotReachTheVotersIsBypassed() {
+    void aParentThatCannotReachTheVotersIsBypassed() {
         start(builder -> builder);
         List<Integer> busiest = byLoad(-1);
         for (int other : busiest.subList(1, 7)) cluster.disconnect(busiest.getFirst(), other);

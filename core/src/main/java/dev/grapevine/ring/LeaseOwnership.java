@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMembers.Live;
 import dev.grapevine.ring.RingMessage.Accept;
@@ -28,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ownership in a ring with a quorum. The voters agree on a {@link Configuration}, and a member owns its slots in it
- * while it holds a {@link Lease} from a majority of them. Safety does not depend on the failure detector.
+ * while it holds a {@link MemberLease} from a majority of them. Safety does not depend on the failure detector.
  *
- * <p>This class connects one node's roles: {@link LeaseHolder}, and if it has a seat, {@link Voter} and {@link Proposer};
- * otherwise, in a large ring, {@link RenewalRelay}; {@link Recovery} while there is no quorum. With an arbiter, a voter also holds a {@link TermLease}.
+ * <p>This class connects one node's roles: {@link LeaseHolder}, and if it votes, {@link Voter} and {@link Proposer};
+ * otherwise, in a large ring, {@link RenewalBatcher}; {@link QuorumRecovery} while there is no quorum. With an arbiter, a voter also holds a {@link TermLease}.
  */
-final class LeaseCoordination implements Coordination {
-    // Below Lease.RETRY_NANOS: the replies to one renewal share a fetch, and the next renewal can repeat it.
+final class LeaseOwnership implements OwnershipStrategy {
+    // Below MemberLease.RETRY_NANOS: the replies to one renewal share a fetch, and the next renewal can repeat it.
     private static final long FETCH_INTERVAL_NANOS = 100_000_000;
 
     private static final int MEMBERS_PER_POLL = 25; // larger rings without a quorum read the arbiter less often
@@ -42,11 +43,11 @@ final class LeaseCoordination implements Coordination {
     private final RingSettings settings;
     private final LeaseTime time;
     private final Holdings holdings;
-    private final Lease lease;
+    private final MemberLease lease;
     private final LeaseHolder holder;
     private final ArbiterClient arbiter = new ArbiterClient();
     private final TermLease term = new TermLease(arbiter);
-    private final Recovery recovery;
+    private final QuorumRecovery recovery;
     private final OutageSeries outages = new OutageSeries();
     private final CommitLog commits = new CommitLog();
     private Attributes attributes;
@@ -54,9 +55,9 @@ final class LeaseCoordination implements Coordination {
     private Configuration configuration = Configuration.NONE;
     private long fingerprint; // of the configuration
     private Voter voter;
-    private @Nullable Proposer proposer; // null without a seat
-    private RelayTree nonVoters = RelayTree.EMPTY; // kept only with a seat
-    private @Nullable RenewalRelay relay; // null with a seat, and in a small ring
+    private @Nullable Proposer proposer; // null unless it votes
+    private MemberTree nonVoters = MemberTree.EMPTY; // kept only by a voter
+    private @Nullable RenewalBatcher batcher; // null at a voter, and in a small ring
     private Goal goal = new Goal(ABSENT, 1);
     private RingMembers members = RingMembers.NONE;
     private OwnerTable listedOwners = OwnerTable.EMPTY; // for lookups by a node that does not take part
@@ -72,7 +73,7 @@ final class LeaseCoordination implements Coordination {
     private boolean reachesQuorum;
     private int reachableVoters; // this and the next are up to date only without a lease
     private List<String> missingVoters = List.of();
-    private long withdrawnNanos = Long.MAX_VALUE; // when this node stops waiting for its seat to be taken
+    private long withdrawnNanos = Long.MAX_VALUE; // when this node stops waiting to be replaced as a voter
     private boolean hasWithdrawn = true;
 
     private long recoveryEpoch; // the last one that this node gave up its vote for
@@ -83,15 +84,15 @@ final class LeaseCoordination implements Coordination {
     private int flaps;
     private boolean hasFailedOwner;
 
-    LeaseCoordination(RingSettings settings, Holdings holdings, RingContext context) {
+    LeaseOwnership(RingSettings settings, Holdings holdings, RingContext context) {
         this.settings = settings;
         time = settings.leaseTime();
         attributes = Attributes.of(settings, context.node().self());
-        recovery = new Recovery(hasArbiter() ? new Takeover(arbiter, time) : null);
+        recovery = new QuorumRecovery(hasArbiter() ? new Takeover(arbiter, time) : null);
         this.holdings = holdings;
         process = context.random().nextLong();
         voter = new Voter(process);
-        lease = new Lease(time, context.random().nextInt());
+        lease = new MemberLease(time, context.random().nextInt());
         holder = new LeaseHolder(holdings, lease);
     }
 
@@ -138,15 +139,15 @@ final class LeaseCoordination implements Coordination {
             case BatchRenew batch -> onBatchRenew(from, batch, context);
             case BatchRenewal renewal -> onBatchRenewal(from, renewal, context);
             case Prepare prepare -> {
-                Proposer seated = seated(prepare.epoch(), from, context);
-                if (seated == null) return;
-                seated.onBallot(prepare.ballot(), context);
+                Proposer current = proposerIn(prepare.epoch(), from, context);
+                if (current == null) return;
+                current.onBallot(prepare.ballot(), context);
                 context.send(from, voter.onPrepare(prepare, now));
             }
             case Accept accept -> {
-                Proposer seated = seated(accept.epoch(), from, context);
-                if (seated == null) return;
-                seated.onAccept(accept.ballot(), context);
+                Proposer current = proposerIn(accept.epoch(), from, context);
+                if (current == null) return;
+                current.onAccept(accept.ballot(), context);
                 RingMessage.Body response = voter.onAccept(accept, now);
                 if (response != null) context.send(from, response);
             }
@@ -171,9 +172,9 @@ final class LeaseCoordination implements Coordination {
     }
 
     private void onRenew(Address from, Renew renew, RingContext context) {
-        Proposer seated = seated(renew.epoch(), from, context);
-        if (seated != null) seated.onRenew(renew, context);
-        boolean granted = seated != null && grant(renew.process(), renew.echo(), context);
+        Proposer current = proposerIn(renew.epoch(), from, context);
+        if (current != null) current.onRenew(renew, context);
+        boolean granted = current != null && grant(renew.process(), renew.echo(), context);
         if (granted && renew.echo() != 0) countEchoes(renew.process() == process, context);
         context.send(
                 from,
@@ -201,42 +202,47 @@ final class LeaseCoordination implements Coordination {
     }
 
     private void onBatchRenew(Address from, BatchRenew batch, RingContext context) {
-        Proposer seated = seated(batch.epoch(), from, context);
+        Proposer current = proposerIn(batch.epoch(), from, context);
         if (batch.epoch() < configuration.epoch())
             context.send(from, new BatchRenewal(configuration.epoch(), batch.round(), 0, 0, List.of(), 0));
         if (batch.fingerprint() != fingerprint) return;
-        if (seated != null && batch.members().length() <= nonVoters.size())
-            context.send(from, grantAll(batch, seated, context));
-        else if (relay != null) relay.onRequest(from, batch, context);
+        if (current != null && batch.members().length() <= nonVoters.size())
+            context.send(from, grantAll(batch, current, context));
+        else if (batcher != null) batcher.onRequest(from, batch, context);
     }
 
-    private BatchRenewal grantAll(BatchRenew batch, Proposer seated, RingContext context) {
-        int seat = configuration.seatOf(process);
-        int echo = seat < batch.echoes().size() ? batch.echoes().get(seat) : 0;
+    private BatchRenewal grantAll(BatchRenew batch, Proposer current, RingContext context) {
+        int index = configuration.voterIndex(process);
+        int echo = index < batch.echoes().size() ? batch.echoes().get(index) : 0;
         boolean granted = true;
         for (int i = batch.members().nextSetBit(0); i >= 0; i = batch.members().nextSetBit(i + 1)) {
             long member = nonVoters.peer(i).id();
-            if (batch.released().get(i)) seated.onReleased(member, context);
+            if (batch.released().get(i)) current.onReleased(member, context);
             granted &= grant(member, echo, context);
         }
         if (echo != 0) countEchoes(false, context);
         return new BatchRenewal(
-                configuration.epoch(), batch.round(), granted ? 1 << seat : 0, maxMillis(context), lease.nonces(), 0);
+                configuration.epoch(), batch.round(), granted ? 1 << index : 0, maxMillis(context), lease.nonces(), 0);
     }
 
     private void onBatchRenewal(Address from, BatchRenewal renewal, RingContext context) {
         fetchIfNewer(renewal.epoch(), from, context);
-        RenewalRelay.Batch batch =
-                relay == null || renewal.epoch() != configuration.epoch() ? null : relay.onResponse(renewal);
+        RenewalBatcher.Batch batch =
+                batcher == null || renewal.epoch() != configuration.epoch() ? null : batcher.onResponse(renewal);
         if (batch == null) return;
         long now = context.nowNanos();
         // Each member renews in step with its parent, so that a whole subtree needs one batch.
         if (renewal.nextMillis() > 0 && renewal.nextMillis() * 1_000_000L <= time.renewNanos() && holder.isLeased())
             renewNanos = now + renewal.nextMillis() * 1_000_000L;
         int nextMillis = Math.clamp((renewNanos - now) / 1_000_000, 0, time.millis());
-        for (RenewalRelay.Request request : batch.requests) {
+        for (RenewalBatcher.Request request : batch.requests) {
             BatchRenewal response = new BatchRenewal(
-                    renewal.epoch(), request.body().round(), batch.seats, batch.maxMillis, lease.nonces(), nextMillis);
+                    renewal.epoch(),
+                    request.body().round(),
+                    batch.grantedBy,
+                    batch.maxMillis,
+                    lease.nonces(),
+                    nextMillis);
             if (request.from().equals(context.node().self().address())) {
                 lease.onRenewal(response, now);
                 holder.onGrant();
@@ -246,7 +252,7 @@ final class LeaseCoordination implements Coordination {
     }
 
     /** Returns the proposer if this node votes in that epoch. */
-    private @Nullable Proposer seated(long epoch, Address from, RingContext context) {
+    private @Nullable Proposer proposerIn(long epoch, Address from, RingContext context) {
         fetchIfNewer(epoch, from, context);
         return epoch == configuration.epoch() ? proposer : null;
     }
@@ -277,8 +283,8 @@ final class LeaseCoordination implements Coordination {
         commits.append(applied, next);
         adopt(next, context);
         // That this node needed a whole configuration does not mean that its children do, unless it is the first.
-        if (relay != null && (!applied.getFirst().isWhole() || next.epoch() == next.firstEpoch()))
-            for (String child : relay.children()) context.send(child, new Commit(applied));
+        if (batcher != null && (!applied.getFirst().isWhole() || next.epoch() == next.firstEpoch()))
+            for (String child : batcher.children()) context.send(child, new Commit(applied));
     }
 
     private void adopt(Configuration next, RingContext context) {
@@ -304,21 +310,22 @@ final class LeaseCoordination implements Coordination {
         lease.onConfiguration(next);
         takeRoles(context);
         sentReport = null;
-        if (votersChanged && relay == null || !holder.isLeased()) renewNanos = 0;
+        if (votersChanged && batcher == null || !holder.isLeased()) renewNanos = 0;
         context.ensurePersisted(next.epoch());
     }
 
     private void takeRoles(RingContext context) {
         holder.onConfiguration(configuration, process, context);
-        int seat = configuration.seatOf(process);
-        if (seat >= 0) voter.onConfiguration(configuration, context.nowNanos());
-        proposer = seat < 0 ? null : new Proposer(configuration, seat, voter, lease, context.epochStep());
-        RelayTree tree = configuration.nonVoters();
-        nonVoters = seat < 0 ? RelayTree.EMPTY : tree;
-        RelayTree.Node node = seat >= 0 || tree.isFlat() ? null : tree.node(context.selfName());
-        relay = node == null
+        int index = configuration.voterIndex(process);
+        if (index >= 0) voter.onConfiguration(configuration, context.nowNanos());
+        proposer = index < 0 ? null : new Proposer(configuration, index, voter, lease, context.epochStep());
+        MemberTree tree = configuration.nonVoters();
+        nonVoters = index < 0 ? MemberTree.EMPTY : tree;
+        MemberTree.Node node = index >= 0 || tree.isFlat() ? null : tree.node(context.selfName());
+        batcher = node == null
                 ? null
-                : new RenewalRelay(configuration, node, lease, context.random().nextInt());
+                : new RenewalBatcher(
+                        configuration, node, lease, context.random().nextInt());
     }
 
     private void onPoll(Address from, Poll poll, RingContext context) {
@@ -396,7 +403,7 @@ final class LeaseCoordination implements Coordination {
             renewNanos = now + time.renewNanos();
             retryNanos = Long.MAX_VALUE;
         }
-        if (relay != null) relay.advance(context);
+        if (batcher != null) batcher.advance(context);
         if (hasArbiter()) consultArbiter(context);
         if (proposer != null) proposer.advance(context);
         if (isRecovering()) recovery.advance(goal.expected(), members, context);
@@ -426,15 +433,15 @@ final class LeaseCoordination implements Coordination {
 
     private void countVoters(long nowNanos) {
         List<String> missing = new ArrayList<>();
-        for (int seat = 0; seat < configuration.voters().size(); seat++)
-            if (!lease.isReachable(seat, nowNanos))
-                missing.add(configuration.voters().get(seat).name());
+        for (int index = 0; index < configuration.voters().size(); index++)
+            if (!lease.isReachable(index, nowNanos))
+                missing.add(configuration.voters().get(index).name());
         missing.sort(null);
         missingVoters = missing;
         reachableVoters = configuration.voters().size() - missing.size();
     }
 
-    /** Returns whether a member has opened the ring but is not admitted yet. It could take the seat of a leaving node. */
+    /** Returns whether a member has opened the ring but is not admitted yet. It could replace a leaving voter. */
     private boolean hasApplicants() {
 
         return members.live().stream()
@@ -453,57 +460,57 @@ final class LeaseCoordination implements Coordination {
         // A new epoch has a new tree, so what was on its way through the old one is lost.
         boolean isNew = now >= renewNanos
                 || !report.equals(sentReport) && holder.asksForChange(report)
-                || sentReport == null && relay != null;
-        boolean isRelayed = isNew && mayRelay(report, now);
+                || sentReport == null && batcher != null;
+        boolean isBatched = isNew && mayBatch(report, now);
         if (!isNew && now < retryNanos) return;
         if (now >= renewNanos) holder.sendReleasing(context);
         if (isNew) {
             sentReport = report;
             renewedNanos = now;
-            if (now >= renewNanos || !isRelayed) renewNanos = now + time.renewNanos();
+            if (now >= renewNanos || !isBatched) renewNanos = now + time.renewNanos();
         } else if (isRenewed()) {
             retryNanos = Long.MAX_VALUE;
             return;
         }
-        retryNanos = now + Lease.RETRY_NANOS;
+        retryNanos = now + MemberLease.RETRY_NANOS;
         int round = lease.startRound(context);
         if (reachesQuorum) echoUntilNanos = Math.max(echoUntilNanos, now + LeaseTime.withDrift(time.termNanos()));
-        if (relay != null && isRelayed) {
-            relay.renew(round, report.isReleased(), context);
+        if (batcher != null && isBatched) {
+            batcher.renew(round, report.isReleased(), context);
             retryNanos = directNanos();
             return;
         }
         List<Process> voters = configuration.voters();
-        for (int seat = 0; seat < voters.size(); seat++)
-            if (isNew || !hasAnswered(seat))
+        for (int index = 0; index < voters.size(); index++)
+            if (isNew || !hasAnswered(index))
                 context.send(
-                        voters.get(seat).name(),
+                        voters.get(index).name(),
                         new Renew(
-                                configuration.epoch(), process, round, report, reachesQuorum ? lease.nonce(seat) : 0));
+                                configuration.epoch(), process, round, report, reachesQuorum ? lease.nonce(index) : 0));
         if (!reachesQuorum || isNew && proposer != null)
             contactOutsider(new Renew(configuration.epoch(), process, round, report, 0), context);
     }
 
-    private boolean mayRelay(Report report, long nowNanos) {
-        return relay != null
+    private boolean mayBatch(Report report, long nowNanos) {
+        return batcher != null
                 && reachesQuorum
                 && holder.isLeased()
                 && holder.keepsEntry(report)
                 && nowNanos + time.renewNanos() / 2 < directNanos();
     }
 
-    /** Returns when half of the lease is left. From then on this node relies on no relay. */
+    /** Returns when half of the lease is left. From then on this node no longer relies on its parent. */
     private long directNanos() {
         return lease.until().nanos() - time.durationNanos() / 2;
     }
 
-    private boolean hasAnswered(int seat) {
-        return holder.hasEntry() ? lease.hasGranted(seat, renewedNanos) : lease.hasResponded(seat, renewedNanos);
+    private boolean hasAnswered(int index) {
+        return holder.hasEntry() ? lease.hasGranted(index, renewedNanos) : lease.hasResponded(index, renewedNanos);
     }
 
     private boolean isRenewed() {
         int answers = 0;
-        for (int seat = 0; seat < configuration.voters().size(); seat++) if (hasAnswered(seat)) answers++;
+        for (int index = 0; index < configuration.voters().size(); index++) if (hasAnswered(index)) answers++;
         return answers
                 >= Math.max(
                         1,
@@ -518,8 +525,7 @@ final class LeaseCoordination implements Coordination {
         if (member == null) return;
         boolean isKnown = reachesQuorum
                 ? configuration.indexOf(member.name()) >= 0
-                : configuration.voters().stream()
-                        .anyMatch(seated -> seated.name().equals(member.name()));
+                : configuration.voters().stream().anyMatch(other -> other.name().equals(member.name()));
         if (!isKnown) context.send(member.member().address(), renew);
     }
 
@@ -527,7 +533,7 @@ final class LeaseCoordination implements Coordination {
     public long nextDeadlineNanos() {
         long next = Math.min(
                 Math.min(renewNanos, retryNanos), Math.min(holder.nextDeadlineNanos(), arbiter.nextDeadlineNanos()));
-        if (relay != null) next = Math.min(next, relay.nextDeadlineNanos());
+        if (batcher != null) next = Math.min(next, batcher.nextDeadlineNanos());
         if (proposer != null) next = Math.min(next, proposer.nextDeadlineNanos());
         return isRecovering() ? Math.min(next, recovery.nextDeadlineNanos()) : next;
     }
@@ -569,12 +575,13 @@ final class LeaseCoordination implements Coordination {
     @Override
     public String unavailableReason() {
         if (holder.isLeased() || goal.weight() == ABSENT) return "";
-        if (!reachesQuorum) return recovery.blocker().isEmpty() ? "waiting for a quorum of voters" : recovery.blocker();
+        if (!reachesQuorum)
+            return recovery.waitReason().isEmpty() ? "waiting for a quorum of voters" : recovery.waitReason();
         if (reachableVoters >= configuration.leaseQuorum())
             return hasArbiter() && holder.hasEntry()
                     ? "waiting for a lease: the voters need the arbiter after a member has crashed or gone missing, and while all are on one host"
                     : "waiting for a lease";
-        return Recovery.tooFew(configuration.leaseQuorum(), reachableVoters, missingVoters);
+        return QuorumRecovery.tooFew(configuration.leaseQuorum(), reachableVoters, missingVoters);
     }
 
     @Override

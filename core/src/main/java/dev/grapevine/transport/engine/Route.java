@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param stream for a reply over TCP, the connection of the request; otherwise 0
  * @param relay the member that forwards the packet; null unless the kind is {@link Kind#RELAY}
  */
-record Carrier(Kind kind, long stream, @Nullable Address relay) {
+record Route(Kind kind, long stream, @Nullable Address relay) {
     /** In order of preference. */
     enum Kind {
         UDP,
@@ -17,15 +17,15 @@ record Carrier(Kind kind, long stream, @Nullable Address relay) {
         RELAY
     }
 
-    static final Carrier UDP = new Carrier(Kind.UDP, 0, null);
-    static final Carrier TCP = new Carrier(Kind.TCP, 0, null);
+    static final Route UDP = new Route(Kind.UDP, 0, null);
+    static final Route TCP = new Route(Kind.TCP, 0, null);
 
-    static Carrier onStream(long stream) {
-        return new Carrier(Kind.TCP, stream, null);
+    static Route onStream(long stream) {
+        return new Route(Kind.TCP, stream, null);
     }
 
-    static Carrier via(Address relay) {
-        return new Carrier(Kind.RELAY, 0, relay);
+    static Route via(Address relay) {
+        return new Route(Kind.RELAY, 0, relay);
     }
 
     boolean isUdp() {
@@ -40,12 +40,12 @@ record Carrier(Kind kind, long stream, @Nullable Address relay) {
         return kind == Kind.RELAY;
     }
 
-    boolean isBetterThan(Carrier other) {
+    boolean isBetterThan(Route other) {
         return kind.compareTo(other.kind) < 0;
     }
 
-    /** Returns this carrier without the tie to one connection. */
-    Carrier anyStream() {
+    /** Returns this route without the tie to one connection. */
+    Route anyStream() {
         return isTcp() ? TCP : this;
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A connection of the {@link ConnectionPool}, or an accepted one that may join it. Both ends may send. Each acks what it
  * has read, so the other knows its real backlog, notices a stall, and knows at the end whether anything was lost.
  */
-final class Connection implements Stream.Handler {
+final class PooledConnection implements Stream.Handler {
     /** The connect timeout, in ack timeouts. On a LAN it covers one retransmitted SYN. */
     static final int CONNECT_TIMEOUTS = 5;
 
@@ -53,7 +53,7 @@ final class Connection implements Stream.Handler {
     private boolean isHandshaking;
 
     /** @param peer null for an accepted connection */
-    Connection(TransportContext context, Streams streams, ConnectionPool pool, @Nullable Address peer) {
+    PooledConnection(TransportContext context, Streams streams, ConnectionPool pool, @Nullable Address peer) {
         this.context = context;
         this.streams = streams;
         this.pool = pool;

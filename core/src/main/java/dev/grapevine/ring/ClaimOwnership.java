@@ -30,7 +30,7 @@ import java.util.TreeSet;
  * <p>In a large ring that would be N packets from one member, and N² when all start. There a {@link Convergecast} goes
  * first, and claims follow only if it does not complete.
  */
-final class PeerCoordination implements Coordination {
+final class ClaimOwnership implements OwnershipStrategy {
     private static final long MS = 1_000_000;
 
     /** A node that has not run for this long claims its slots again. A choice: about the fastest failure detection. */
@@ -80,7 +80,7 @@ final class PeerCoordination implements Coordination {
     private Deadline validUntil = Deadline.PAST;
     private String unavailableReason = "";
 
-    PeerCoordination(Holdings holdings) {
+    ClaimOwnership(Holdings holdings) {
         this.holdings = holdings;
     }
 
@@ -117,7 +117,7 @@ final class PeerCoordination implements Coordination {
             table = members.owners(table);
             untried.addAll(claims.keySet());
         }
-        unavailableReason = blocker(goal, context);
+        unavailableReason = waitReason(goal, context);
         if (hasStarted && context.hasPassed(validUntil)) flaps++;
         if (context.hasPassed(validUntil) || !unavailableReason.isEmpty()) {
             holdings.clear();
@@ -157,10 +157,10 @@ final class PeerCoordination implements Coordination {
         update(context);
     }
 
-    private String blocker(Goal goal, RingContext context) {
+    private String waitReason(Goal goal, RingContext context) {
         if (goal.weight() == ABSENT) return "";
         if (members.expected() > 0) return "other members have opened it as exclusive, and this node has not";
-        return RingProtocol.membershipBlocker(context.node());
+        return RingProtocol.membershipWaitReason(context.node());
     }
 
     private void startClaim(RingContext context) {

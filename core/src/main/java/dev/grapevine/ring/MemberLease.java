@@ -11,7 +11,7 @@ import java.util.List;
  * The holder's side of a lease (Gray and Cheriton 1989). It runs from the moment at which a renewal was sent that a
  * majority of the voters then granted, so it ends before any of those voters considers it expired.
  */
-final class Lease {
+final class MemberLease {
     // A quarter of the shortest lease, and about a round trip between continents.
     static final long RETRY_NANOS = 250_000_000;
 
@@ -22,15 +22,15 @@ final class Lease {
     private final LeaseTime time;
     private int nextRound;
     private Configuration configuration = Configuration.NONE;
-    private Deadline[] granted = {}; // by seat
-    private Deadline[] usable = {}; // by seat: the part of the grant that is within the voter's term
-    private int[] nonces = {}; // by seat
-    private long[] heardNanos = {}; // by seat
-    private long[] roundTripNanos = {}; // by seat: the last one measured
+    private Deadline[] granted = {}; // by voter
+    private Deadline[] usable = {}; // by voter: the part of the grant that is within the voter's term
+    private int[] nonces = {}; // by voter
+    private long[] heardNanos = {}; // by voter
+    private long[] roundTripNanos = {}; // by voter: the last one measured
     private Deadline until = Deadline.PAST;
 
     /** @param firstRound random, so that a response to an earlier process at this address matches no round */
-    Lease(LeaseTime time, int firstRound) {
+    MemberLease(LeaseTime time, int firstRound) {
         this.time = time;
         nextRound = firstRound;
     }
@@ -49,12 +49,12 @@ final class Lease {
         heardNanos = new long[granted.length];
         roundTripNanos = new long[granted.length];
         Arrays.fill(roundTripNanos, roundTripBefore);
-        for (int seat = 0; seat < granted.length; seat++) {
-            int before = previous.seatOf(next.voters().get(seat).id());
-            granted[seat] = Deadline.PAST;
-            usable[seat] = Deadline.PAST;
-            nonces[seat] = before < 0 ? 0 : noncesBefore[before];
-            heardNanos[seat] = before < 0 ? -time.contactNanos() : heardBefore[before];
+        for (int index = 0; index < granted.length; index++) {
+            int before = previous.voterIndex(next.voters().get(index).id());
+            granted[index] = Deadline.PAST;
+            usable[index] = Deadline.PAST;
+            nonces[index] = before < 0 ? 0 : noncesBefore[before];
+            heardNanos[index] = before < 0 ? -time.contactNanos() : heardBefore[before];
         }
     }
 
@@ -84,11 +84,11 @@ final class Lease {
         return Deadline.PAST;
     }
 
-    int nonce(int seat) {
-        return nonces[seat];
+    int nonce(int index) {
+        return nonces[index];
     }
 
-    /** Returns the nonces by seat; empty if no voter has sent one. */
+    /** Returns the nonces by voter; empty if no voter has sent one. */
     List<Integer> nonces() {
         for (int nonce : nonces)
             if (nonce != 0) return Arrays.stream(nonces).boxed().toList();
@@ -96,40 +96,40 @@ final class Lease {
     }
 
     /** Takes the nonces that are newer. They are round numbers, which wrap around. */
-    void onNonces(List<Integer> bySeat) {
-        for (int seat = 0; seat < Math.min(nonces.length, bySeat.size()); seat++) {
-            int nonce = bySeat.get(seat);
-            if (nonce != 0 && (nonces[seat] == 0 || nonce - nonces[seat] > 0)) nonces[seat] = nonce;
+    void onNonces(List<Integer> byVoter) {
+        for (int index = 0; index < Math.min(nonces.length, byVoter.size()); index++) {
+            int nonce = byVoter.get(index);
+            if (nonce != 0 && (nonces[index] == 0 || nonce - nonces[index] > 0)) nonces[index] = nonce;
         }
     }
 
     void onRenewal(Renewal renewal, long nowNanos) {
-        int seat = configuration.seatOf(renewal.process());
+        int index = configuration.voterIndex(renewal.process());
         Deadline sent = sentAt(renewal.round());
-        if (seat < 0 || sent.equals(Deadline.PAST)) return;
-        heardNanos[seat] = nowNanos;
-        roundTripNanos[seat] = nowNanos - sent.nanos();
-        nonces[seat] = renewal.nonce();
+        if (index < 0 || sent.equals(Deadline.PAST)) return;
+        heardNanos[index] = nowNanos;
+        roundTripNanos[index] = nowNanos - sent.nanos();
+        nonces[index] = renewal.nonce();
         if (!renewal.isGranted() || renewal.epoch() < configuration.votersEpoch()) return;
-        onGrant(seat, sent, renewal.maxMillis());
+        onGrant(index, sent, renewal.maxMillis());
         until = until.max(reachedBy(configuration.leaseQuorum(), usable));
     }
 
-    /** Takes the grants that relays have collected in this epoch. */
+    /** Takes the grants that the tree has collected in this epoch. */
     void onRenewal(BatchRenewal renewal, long nowNanos) {
         Deadline sent = sentAt(renewal.round());
         if (sent.equals(Deadline.PAST)) return;
-        for (int seat = 0; seat < granted.length; seat++) {
-            if ((renewal.seats() & 1 << seat) == 0) continue;
-            heardNanos[seat] = nowNanos;
-            onGrant(seat, sent, renewal.maxMillis());
+        for (int index = 0; index < granted.length; index++) {
+            if ((renewal.grantedBy() & 1 << index) == 0) continue;
+            heardNanos[index] = nowNanos;
+            onGrant(index, sent, renewal.maxMillis());
         }
         until = until.max(reachedBy(configuration.leaseQuorum(), usable));
     }
 
-    private void onGrant(int seat, Deadline sent, int maxMillis) {
-        granted[seat] = granted[seat].max(sent.plus(time.durationNanos()));
-        usable[seat] = usable[seat].max(sent.plus(Math.min(time.millis(), maxMillis) * 1_000_000L));
+    private void onGrant(int index, Deadline sent, int maxMillis) {
+        granted[index] = granted[index].max(sent.plus(time.durationNanos()));
+        usable[index] = usable[index].max(sent.plus(Math.min(time.millis(), maxMillis) * 1_000_000L));
     }
 
     /** Returns until when this many of the present voters have granted the lease. */
@@ -137,9 +137,9 @@ final class Lease {
         return reachedBy(voters, granted);
     }
 
-    private static Deadline reachedBy(int voters, Deadline[] bySeat) {
-        if (voters > bySeat.length) return Deadline.PAST;
-        Deadline[] sorted = bySeat.clone();
+    private static Deadline reachedBy(int voters, Deadline[] byVoter) {
+        if (voters > byVoter.length) return Deadline.PAST;
+        Deadline[] sorted = byVoter.clone();
         Arrays.sort(sorted, Comparator.comparingLong(Deadline::nanos));
         return sorted[sorted.length - voters];
     }
@@ -160,23 +160,23 @@ final class Lease {
     }
 
     /** Returns whether this voter has responded at or after the given time. */
-    boolean hasResponded(int seat, long sinceNanos) {
-        return heardNanos[seat] >= sinceNanos;
+    boolean hasResponded(int index, long sinceNanos) {
+        return heardNanos[index] >= sinceNanos;
     }
 
     /** Returns whether this voter has granted a renewal that was sent at or after the given time. */
-    boolean hasGranted(int seat, long sinceNanos) {
-        return usable[seat].nanos() >= sinceNanos + time.durationNanos();
+    boolean hasGranted(int index, long sinceNanos) {
+        return usable[index].nanos() >= sinceNanos + time.durationNanos();
     }
 
-    boolean isReachable(int seat, long nowNanos) {
-        return nowNanos - heardNanos[seat] < time.contactNanos();
+    boolean isReachable(int index, long nowNanos) {
+        return nowNanos - heardNanos[index] < time.contactNanos();
     }
 
     /** Returns whether enough voters have responded recently to choose a configuration. */
     boolean reachesQuorum(long nowNanos) {
         int reachable = 0;
-        for (int seat = 0; seat < heardNanos.length; seat++) if (isReachable(seat, nowNanos)) reachable++;
+        for (int index = 0; index < heardNanos.length; index++) if (isReachable(index, nowNanos)) reachable++;
         return reachable >= configuration.paxosQuorum();
     }
 }

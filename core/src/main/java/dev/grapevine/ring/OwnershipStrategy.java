@@ -4,8 +4,8 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import java.util.List;
 
-/** Decides which slots this node holds in one ring: {@link LeaseCoordination} with a quorum, else {@link PeerCoordination}. */
-sealed interface Coordination permits LeaseCoordination, PeerCoordination {
+/** Decides which slots this node holds in one ring: {@link LeaseOwnership} with a quorum, else {@link ClaimOwnership}. */
+sealed interface OwnershipStrategy permits LeaseOwnership, ClaimOwnership {
     /** The weight of a node that does not take part. */
     int ABSENT = -1;
 

@@ -4,7 +4,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.wire.Fields;
 
 /** One record of a recording. */
-public sealed interface Entry {
+public sealed interface RecordingEntry {
     /**
      * The first record of every segment.
      *
@@ -27,7 +27,7 @@ public sealed interface Entry {
             long startEpochMillis,
             long seed,
             byte[] settings)
-            implements Entry {
+            implements RecordingEntry {
         static final Header PROTOTYPE = new Header("", "", 0, 0, 0, 0, 0, new byte[0]);
 
         Header visitFields(Fields f) {
@@ -48,11 +48,11 @@ public sealed interface Entry {
      *
      * @param nowNanos the machine's time
      */
-    record Handled(long nowNanos, Input input, InputResult result) implements Entry {}
+    record Handled(long nowNanos, Input input, InputResult result) implements RecordingEntry {}
 
     /** {@code count} inputs are missing here, because the disk was slower than the node. */
-    record Gap(long count) implements Entry {}
+    record Gap(long count) implements RecordingEntry {}
 
     /** The node was stopped normally after {@code inputs} inputs, so nothing is missing at the end. */
-    record End(long inputs) implements Entry {}
+    record End(long inputs) implements RecordingEntry {}
 }

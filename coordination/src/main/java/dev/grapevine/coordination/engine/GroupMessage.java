@@ -7,20 +7,20 @@ import java.util.BitSet;
 import java.util.List;
 
 /** What the members of a group say to each other. An {@code id} names a request among those of its sender. */
-sealed interface Message extends Encodable {
+sealed interface GroupMessage extends Encodable {
     int MAX_KEY_BYTES = GroupMachine.MAX_NAME_BYTES + 2;
 
     int MAX_MEMBERS = Character.MAX_VALUE;
 
     @Override
-    Message visitFields(Fields f);
+    GroupMessage visitFields(Fields f);
 
     static String key(String key, Fields f) {
         return f.string(key, 1, MAX_KEY_BYTES);
     }
 
     /** Stands for a message of a later release, which has a sequence number like any other. */
-    record Unknown() implements Message {
+    record Unknown() implements GroupMessage {
         @Override
         public Unknown visitFields(Fields f) {
             return this;
@@ -28,7 +28,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Asks for {@link Synced}. */
-    record Sync() implements Message {
+    record Sync() implements GroupMessage {
         @Override
         public Sync visitFields(Fields f) {
             return this;
@@ -36,7 +36,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Follows all that the sender had for the receiver's keys when the epoch began. */
-    record Synced() implements Message {
+    record Synced() implements GroupMessage {
         @Override
         public Synced visitFields(Fields f) {
             return this;
@@ -44,7 +44,7 @@ sealed interface Message extends Encodable {
     }
 
     /** All owners have what these members had for them when the epoch began. They are positions in the tree. */
-    record HandedOver(BitSet members) implements Message {
+    record HandedOver(BitSet members) implements GroupMessage {
         @Override
         public HandedOver visitFields(Fields f) {
             return new HandedOver(f.runs(members, MAX_MEMBERS));
@@ -52,7 +52,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Asks a lock's owner for it. */
-    record Acquire(long id, String lock, Acquisition.Mode mode) implements Message {
+    record Acquire(long id, String lock, Acquisition.Mode mode) implements GroupMessage {
         @Override
         public Acquire visitFields(Fields f) {
             return new Acquire(f.varint(id), key(lock, f), f.enumValue(mode, Acquisition.MODES));
@@ -60,7 +60,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Reports a grant of an earlier epoch. */
-    record Held(long id, String lock, long token) implements Message {
+    record Held(long id, String lock, long token) implements GroupMessage {
         @Override
         public Held visitFields(Fields f) {
             return new Held(f.varint(id), key(lock, f), f.varint(token));
@@ -68,7 +68,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Ends a hold or a wait. */
-    record Release(long id, String lock) implements Message {
+    record Release(long id, String lock) implements GroupMessage {
         @Override
         public Release visitFields(Fields f) {
             return new Release(f.varint(id), key(lock, f));
@@ -76,7 +76,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Grants a lock, with a fencing token. */
-    record Granted(long id, long token) implements Message {
+    record Granted(long id, long token) implements GroupMessage {
         @Override
         public Granted visitFields(Fields f) {
             return new Granted(f.varint(id), f.varint(token));
@@ -84,7 +84,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Names the holder of a lock; empty if it is free, which only an inspection is told. */
-    record Busy(long id, String holder, long token) implements Message {
+    record Busy(long id, String holder, long token) implements GroupMessage {
         @Override
         public Busy visitFields(Fields f) {
             return new Busy(f.varint(id), f.string(holder, 0, Member.MAX_NAME_BYTES), f.varint(token));
@@ -92,7 +92,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Confirms a {@link Release}. */
-    record Released(long id) implements Message {
+    record Released(long id) implements GroupMessage {
         @Override
         public Released visitFields(Fields f) {
             return new Released(f.varint(id));
@@ -100,7 +100,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Asks a token bucket's owner for tokens. */
-    record Take(long id, Charge charge) implements Message {
+    record Take(long id, Charge charge) implements GroupMessage {
         @Override
         public Take visitFields(Fields f) {
             return new Take(f.varint(id), charge.visitFields(f));
@@ -108,7 +108,7 @@ sealed interface Message extends Encodable {
     }
 
     /** Responds to {@link Take}. */
-    record Taken(long id, ChargeResult result) implements Message {
+    record Taken(long id, ChargeResult result) implements GroupMessage {
         @Override
         public Taken visitFields(Fields f) {
             return new Taken(f.varint(id), result.visitFields(f));
@@ -117,7 +117,7 @@ sealed interface Message extends Encodable {
 
     /** Hands token buckets to their new owner: the key, the nanoseconds until it is full, and those per token, of each. */
     @SuppressWarnings("ArrayRecordComponent") // there may be a million buckets
-    record Buckets(long[] words) implements Message {
+    record Buckets(long[] words) implements GroupMessage {
         static final int MAX_WORDS = 32 * TokenBuckets.WORDS;
 
         @Override
@@ -131,7 +131,7 @@ sealed interface Message extends Encodable {
     }
 
     /** The sender's version of a register. */
-    record Copy(Register register) implements Message {
+    record Copy(Register register) implements GroupMessage {
         @Override
         public Copy visitFields(Fields f) {
             return new Copy(register.visitFields(f));
@@ -141,24 +141,24 @@ sealed interface Message extends Encodable {
     /**
      * Writes registers, asks for a {@link Copy} of those with these keys, and then for {@link ReadDone}.
      *
-     * @param relayMillis how long the receiver waits for its subtree; 0 if it answers only for itself
+     * @param subtreeMillis how long the receiver waits for its subtree; 0 if it answers only for itself
      */
-    record Read(long id, List<Register> written, List<String> keys, int relayMillis) implements Message {
+    record Read(long id, List<Register> written, List<String> keys, int subtreeMillis) implements GroupMessage {
         /** Half a default lease, so that a way around a broken link is found before a dead member is dropped. */
-        static final int MAX_RELAY_MILLIS = 2_000;
+        static final int MAX_SUBTREE_MILLIS = 2_000;
 
         @Override
         public Read visitFields(Fields f) {
             return new Read(
                     f.varint(id),
                     f.list(written, 1, 8, Register.absent("")),
-                    f.list(keys, 2, 2, "", Message::key),
-                    f.varint(relayMillis, 0, MAX_RELAY_MILLIS));
+                    f.list(keys, 2, 2, "", GroupMessage::key),
+                    f.varint(subtreeMillis, 0, MAX_SUBTREE_MILLIS));
         }
     }
 
     /** Ends the response to a {@link Read}, for the members at these positions in the tree. */
-    record ReadDone(long id, BitSet members, Clocks clocks) implements Message {
+    record ReadDone(long id, BitSet members, Clocks clocks) implements GroupMessage {
         @Override
         public ReadDone visitFields(Fields f) {
             ReadDone visited = new ReadDone(f.varint(id), f.runs(members, MAX_MEMBERS), clocks.visitFields(f));

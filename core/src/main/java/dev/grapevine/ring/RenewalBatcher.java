@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.RingMessage.BatchRenew;
 import dev.grapevine.ring.RingMessage.BatchRenewal;
 import java.util.ArrayList;
@@ -14,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Merges the renewals of this node and its subtree into one request, so that a voter's load does not grow with the ring.
  * One instance serves one epoch.
  *
- * <p>A relay grants nothing and promises nothing. It is a slow link: each lease still runs from when its holder asked, and
+ * <p>A parent grants nothing and promises nothing. It is a slow link: each lease still runs from when its holder asked, and
  * each voter still counts from its own grant. A request that the parent does not answer in time goes straight to the voters.
  */
-final class RenewalRelay {
+final class RenewalBatcher {
     /** How long a request waits for the others. A subtree renews in step, so this only has to cover the timers' jitter. */
     private static final long LINGER_NANOS = 30_000_000;
 
@@ -30,7 +31,7 @@ final class RenewalRelay {
     /** Requests that were passed on together. */
     static final class Batch {
         final List<Request> requests;
-        int seats;
+        int grantedBy;
         int maxMillis = LeaseTime.MAX_MILLIS;
         private final BatchRenew merged;
         private final long expiryNanos;
@@ -45,15 +46,15 @@ final class RenewalRelay {
 
     private final Configuration configuration;
     private final long fingerprint;
-    private final Lease lease;
-    private final RelayTree.Node self;
+    private final MemberLease lease;
+    private final MemberTree.Node self;
     private final List<Request> waiting = new ArrayList<>();
     private final Map<Integer, Batch> batches = new LinkedHashMap<>(); // by round
     private long flushNanos = Long.MAX_VALUE;
     private int nextRound;
 
     /** @param firstRound random, so that a response to an earlier process at this address matches no round */
-    RenewalRelay(Configuration configuration, RelayTree.Node self, Lease lease, int firstRound) {
+    RenewalBatcher(Configuration configuration, MemberTree.Node self, MemberLease lease, int firstRound) {
         this.configuration = configuration;
         fingerprint = configuration.fingerprint();
         this.self = self;
@@ -96,11 +97,13 @@ final class RenewalRelay {
         Batch batch = batches.get(response.round());
         // A voter whose term lease is running out must not shorten what a majority without it would grant.
         if (batch == null
-                || response.seats() == 0
+                || response.grantedBy() == 0
                 || response.maxMillis() < lease.time().millis() * 3 / 4) return null;
-        batch.seats |= response.seats();
+        batch.grantedBy |= response.grantedBy();
         batch.maxMillis = Math.min(batch.maxMillis, response.maxMillis());
-        return Integer.bitCount(batch.seats) < configuration.leaseQuorum() ? null : batches.remove(response.round());
+        return Integer.bitCount(batch.grantedBy) < configuration.leaseQuorum()
+                ? null
+                : batches.remove(response.round());
     }
 
     void advance(RingContext context) {
@@ -109,10 +112,10 @@ final class RenewalRelay {
         batches.values().removeIf(batch -> now >= batch.expiryNanos);
         for (Batch batch : batches.values()) {
             if (now < batch.retryNanos) continue;
-            batch.retryNanos = now + lease.roundTripNanos() + Lease.RETRY_NANOS;
-            for (int seat = 0; seat < configuration.voters().size(); seat++)
-                if ((batch.seats & 1 << seat) == 0)
-                    context.send(configuration.voters().get(seat).name(), batch.merged);
+            batch.retryNanos = now + lease.roundTripNanos() + MemberLease.RETRY_NANOS;
+            for (int index = 0; index < configuration.voters().size(); index++)
+                if ((batch.grantedBy & 1 << index) == 0)
+                    context.send(configuration.voters().get(index).name(), batch.merged);
         }
     }
 
@@ -136,7 +139,7 @@ final class RenewalRelay {
         flushNanos = Long.MAX_VALUE;
         if (self.depth() == 0 || context.nowNanos() >= expiryNanos) return;
         context.send(self.parent(), batch.merged);
-        // Each level leaves the one above time to ask the voters, so that only the children of a dead relay do.
+        // Each level leaves the one above time to ask the voters, so that only the children of a dead member do.
         // Six levels hold the largest ring.
         long levelNanos = Math.max(lease.time().renewNanos() / 6, lease.roundTripNanos() + LINGER_NANOS);
         batch.retryNanos = context.nowNanos() + lease.roundTripNanos() + self.depth() * levelNanos;
@@ -144,9 +147,9 @@ final class RenewalRelay {
 
     private static List<Integer> older(List<Integer> first, List<Integer> second) {
         List<Integer> older = new ArrayList<>();
-        for (int seat = 0; seat < Math.min(first.size(), second.size()); seat++) {
-            int a = first.get(seat);
-            int b = second.get(seat);
+        for (int index = 0; index < Math.min(first.size(), second.size()); index++) {
+            int a = first.get(index);
+            int b = second.get(index);
             older.add(a == 0 || b != 0 && a - b < 0 ? a : b);
         }
         return older;

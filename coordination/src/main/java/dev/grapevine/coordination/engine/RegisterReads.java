@@ -1,8 +1,8 @@
 package dev.grapevine.coordination.engine;
 
-import dev.grapevine.coordination.engine.Message.Read;
-import dev.grapevine.coordination.engine.Message.ReadDone;
-import dev.grapevine.ring.RelayTree;
+import dev.grapevine.coordination.engine.GroupMessage.Read;
+import dev.grapevine.coordination.engine.GroupMessage.ReadDone;
+import dev.grapevine.protocol.MemberTree;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -12,12 +12,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Takes a {@link Read} to all members and merges their answers on the way back (Chang's echo algorithm, 1982), so that
+ * Takes a {@link Read} to all members and merges their answers on the way back, so that
  * no member handles N messages. Members that the tree does not reach in time are asked directly, which shows who is silent.
  */
-final class Echoes {
-    /** The answers to one request, at its origin or at a relay. */
-    final class Echo implements Runnable {
+final class RegisterReads {
+    /** The answers to one request, at its origin or at a member that forwards it. */
+    final class Answers implements Runnable {
         final BitSet answered = new BitSet(); // by position
         Clocks clocks = Clocks.NONE;
         private final List<Register> written;
@@ -26,7 +26,7 @@ final class Echoes {
         private Runnable next = () -> {};
         private long id;
 
-        private Echo(List<Register> written, List<String> keys) {
+        private Answers(List<Register> written, List<String> keys) {
             this.written = written;
             this.keys = keys;
         }
@@ -41,7 +41,7 @@ final class Echoes {
             id = group.nextId();
             open.put(id, this);
             awaited.addAll(members);
-            // A relay gives up sooner than its parent, so that a silent member hides only its own subtree.
+            // A child gives up sooner than its parent, so that a silent member hides only its own subtree.
             for (String member : members) group.send(member, new Read(id, written, keys, timeoutMillis * 3 / 4));
             if (timeoutMillis > 0) group.after(timeoutMillis * 1_000_000L, this);
         }
@@ -65,50 +65,50 @@ final class Echoes {
     }
 
     private final Group group;
-    private final Map<Long, Echo> open = new LinkedHashMap<>();
+    private final Map<Long, Answers> open = new LinkedHashMap<>();
 
-    Echoes(Group group) {
+    RegisterReads(Group group) {
         this.group = group;
     }
 
     /** Asks all members. Calls back once all have answered, and never if the epoch ends first or this node is no member. */
-    Echo start(List<Register> written, List<String> keys, Consumer<Clocks> onDone) {
-        RelayTree tree = group.view.tree();
-        Echo echo = new Echo(written, keys);
+    Answers start(List<Register> written, List<String> keys, Consumer<Clocks> onDone) {
+        MemberTree tree = group.view.tree();
+        Answers answers = new Answers(written, keys);
         if (tree.size() > 0)
-            echo.ask(
+            answers.ask(
                     tree.top(),
-                    tree.isFlat() ? 0 : Read.MAX_RELAY_MILLIS,
-                    () -> echo.ask(echo.missing(), 0, () -> onDone.accept(echo.clocks)));
-        return echo;
+                    tree.isFlat() ? 0 : Read.MAX_SUBTREE_MILLIS,
+                    () -> answers.ask(answers.missing(), 0, () -> onDone.accept(answers.clocks)));
+        return answers;
     }
 
     /** Passes a request on if it asks for that, and calls back with the answer. */
-    void relay(Read request, Consumer<ReadDone> onDone) {
-        Echo echo = new Echo(request.written(), request.keys());
-        echo.answered.or(group.ownPosition());
-        echo.clocks = Clocks.of(group.epochMillis);
-        RelayTree.Node self = request.relayMillis() == 0 || open.size() >= Group.MAX_REQUESTS
+    void forward(Read request, Consumer<ReadDone> onDone) {
+        Answers answers = new Answers(request.written(), request.keys());
+        answers.answered.or(group.ownPosition());
+        answers.clocks = Clocks.of(group.epochMillis);
+        MemberTree.Node self = request.subtreeMillis() == 0 || open.size() >= Group.MAX_REQUESTS
                 ? null
                 : group.view.tree().node(group.self);
-        echo.ask(
+        answers.ask(
                 self == null ? List.of() : self.children(),
-                request.relayMillis(),
-                () -> onDone.accept(new ReadDone(request.id(), echo.answered, echo.clocks)));
+                request.subtreeMillis(),
+                () -> onDone.accept(new ReadDone(request.id(), answers.answered, answers.clocks)));
     }
 
     void onAnswer(String from, ReadDone answer) {
-        Echo echo = open.get(answer.id());
-        if (echo == null
+        Answers answers = open.get(answer.id());
+        if (answers == null
                 || !answer.members().get(group.view.tree().position(from))
-                || answer.members().intersects(echo.answered)
-                || !echo.awaited.remove(from)) return;
-        echo.answered.or(answer.members());
-        echo.clocks = echo.clocks.plus(answer.clocks());
-        if (echo.awaited.isEmpty()) echo.run();
+                || answer.members().intersects(answers.answered)
+                || !answers.awaited.remove(from)) return;
+        answers.answered.or(answer.members());
+        answers.clocks = answers.clocks.plus(answer.clocks());
+        if (answers.awaited.isEmpty()) answers.run();
     }
 
     void onEpoch() {
-        List.copyOf(open.values()).forEach(Echo::cancel);
+        List.copyOf(open.values()).forEach(Answers::cancel);
     }
 }

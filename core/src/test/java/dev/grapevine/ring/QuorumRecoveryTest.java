@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 
 /** A ring is started anew only where the missing members cannot be running it. */
 @Tag("mutation")
-class RecoveryTest {
+class QuorumRecoveryTest {
     private static final long SECOND = 1_000_000_000L;
     private static final int EXPECTED = 3;
 
     private final FixedContext context = new FixedContext();
-    private final Recovery recovery = new Recovery(null);
+    private final QuorumRecovery recovery = new QuorumRecovery(null);
 
     private void setPresent(int... ids) {
         context.members.clear();
@@ -43,7 +43,7 @@ class RecoveryTest {
         context.sent.clear();
         for (int i = 0; i < 2; i++) advanceOneSecond();
         boolean polls = context.sent.stream().anyMatch(RingMessage.Poll.class::isInstance);
-        assertThat(recovery.blocker().isEmpty()).as(recovery.blocker()).isEqualTo(polls);
+        assertThat(recovery.waitReason().isEmpty()).as(recovery.waitReason()).isEqualTo(polls);
         recovery.reset();
         return polls;
     }
@@ -85,7 +85,7 @@ class RecoveryTest {
         assertThat(startsAPoll()).isTrue();
         context.members.add(FixedContext.participant(4, EXPECTED, 1).withStatus(Status.FAILED, 0));
         assertThat(startsAPoll()).isFalse();
-        assertThat(recovery.blocker()).contains("n3, n4");
+        assertThat(recovery.waitReason()).contains("n3, n4");
     }
 
     @Test

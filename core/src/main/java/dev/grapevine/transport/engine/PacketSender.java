@@ -11,30 +11,30 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.function.Function;
 
-/** Puts packet bodies on a given carrier. It decides nothing, and repeats nothing. */
-final class Carriers {
+/** Puts packet bodies on a given route. It decides nothing, and repeats nothing. */
+final class PacketSender {
     private final TransportContext context;
     private final Streams streams;
     private final ConnectionPool pool;
-    private final Function<Address, Carrier> directCarrier;
+    private final Function<Address, Route> directRoute;
     private final UdpSessions sessions;
     private final UdpSessions otherSessions; // the same, unless both plaintext and encryption are accepted
     private final PairwiseSessions pairwise;
     private Datagrams receiving;
 
-    /** @param directCarrier returns the carrier for the hop to or from a relay */
-    Carriers(
+    /** @param directRoute returns the route for the hop to or from a relay */
+    PacketSender(
             TransportContext context,
             Streams streams,
             ConnectionPool pool,
             PairwiseSessions pairwise,
             long sessionIdleNanos,
-            Function<Address, Carrier> directCarrier) {
+            Function<Address, Route> directRoute) {
         this.context = context;
         this.streams = streams;
         this.pool = pool;
         this.pairwise = pairwise;
-        this.directCarrier = directCarrier;
+        this.directRoute = directRoute;
         sessions = new UdpSessions(context, context.envelope, sessionIdleNanos);
         otherSessions = context.otherEnvelope.isEncrypted() == context.envelope.isEncrypted()
                 ? sessions
@@ -92,9 +92,9 @@ final class Carriers {
     /** Returns until when a TLS handshake has held back small messages to this address: now if it still does. */
     long handshakeEndNanos(Address to) {
         if (!context.settings.dialsTls()) return 0;
-        long keyedNanos = directCarrier.apply(to).isUdp() ? pairwise.keyedNanos(to) : -1;
+        long keyedNanos = directRoute.apply(to).isUdp() ? pairwise.keyedNanos(to) : -1;
         if (keyedNanos >= 0) return keyedNanos;
-        Connection connection = pool.find(to);
+        PooledConnection connection = pool.find(to);
         return connection == null ? 0 : connection.handshakeEndNanos();
     }
 
@@ -113,40 +113,40 @@ final class Carriers {
         sessionsFor(to).send(to, body, true);
     }
 
-    void send(Address to, Carrier carrier, ByteBuffer body) {
-        Address relay = carrier.relay();
+    void send(Address to, Route route, ByteBuffer body) {
+        Address relay = route.relay();
         if (relay != null) {
             sendOneHop(relay, new Forward(to, Encoded.copyOf(body).bytes()));
-        } else if (carrier.isUdp()) {
+        } else if (route.isUdp()) {
             sessionsFor(to).send(to, body, false);
-        } else if (carrier.stream() == 0) {
+        } else if (route.stream() == 0) {
             pool.send(to, Encoded.copyOf(body), false);
         } else {
-            Stream stream = streams.get(carrier.stream());
-            if (stream != null && stream.handler instanceof Connection connection)
+            Stream stream = streams.get(route.stream());
+            if (stream != null && stream.handler instanceof PooledConnection connection)
                 connection.send(Encoded.copyOf(body), false);
         }
     }
 
     /** Sends to or from a relay. The hop is not checked, or one dead peer would start checks in the whole cluster. */
     void sendOneHop(Address to, TransportMessage message) {
-        send(to, directCarrier.apply(to), message, new Sender(context.self.address()));
+        send(to, directRoute.apply(to), message, new Sender(context.self.address()));
     }
 
     /** Sends messages in a packet of their own. */
-    void send(Address to, Carrier carrier, TransportMessage... messages) {
+    void send(Address to, Route route, TransportMessage... messages) {
         Fields body = Fields.growingWriter();
         for (TransportMessage message : messages) {
             context.count(message.typed());
             message.typed().visitFields(body);
         }
-        send(to, carrier, body.asByteBuffer());
+        send(to, route, body.asByteBuffer());
     }
 
     /** Sends a probe in a datagram of this size. Any packet counts as confirming the minimum size. */
     void probeUdp(Address to, int token, int packetBytes) {
         int headerBytes = packetBytes(to, PathProbe.MAX_UNPADDED_BYTES + 1); // padded, its length takes two bytes
         int paddingBytes = packetBytes > TransportSettings.MIN_PACKET_BYTES ? packetBytes - headerBytes : 0;
-        send(to, Carrier.UDP, new PathProbe(token, packetBytes, paddingBytes));
+        send(to, Route.UDP, new PathProbe(token, packetBytes, paddingBytes));
     }
 }

@@ -9,15 +9,15 @@ import dev.grapevine.core.Address;
  * @param stream the id of a stream that was opened for one request; otherwise 0
  * @param isTcp whether it came over TCP, which the transport also uses for datagrams where UDP fails
  */
-public record Route(Address address, long stream, boolean isTcp) {
-    /** Creates the route of a datagram over UDP if {@code stream} is 0, otherwise of that stream. */
-    public Route(Address address, long stream) {
+public record ReturnAddress(Address address, long stream, boolean isTcp) {
+    /** Creates the return address of a datagram over UDP if {@code stream} is 0, otherwise of that stream. */
+    public ReturnAddress(Address address, long stream) {
         this(address, stream, stream != 0);
     }
 
-    /** Returns the datagram route to an address. */
-    public static Route datagram(Address address) {
-        return new Route(address, 0);
+    /** Returns the return address of a datagram from there. */
+    public static ReturnAddress datagram(Address address) {
+        return new ReturnAddress(address, 0);
     }
 
     boolean isStream() {

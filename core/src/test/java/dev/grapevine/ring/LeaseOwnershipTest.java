@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
-import dev.grapevine.ring.Coordination.Goal;
 import dev.grapevine.ring.OwnerTable.Participant;
+import dev.grapevine.ring.OwnershipStrategy.Goal;
 import dev.grapevine.ring.RingMessage.Accept;
 import dev.grapevine.ring.RingMessage.BatchRenew;
 import dev.grapevine.ring.RingMessage.BatchRenewal;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** One member of a ring with a quorum. The test plays the others. */
 @Tag("mutation")
-class LeaseCoordinationTest {
+class LeaseOwnershipTest {
     private static final int EXPECTED = 3;
     private static final int WEIGHT = 2;
     private static final long EPOCH = 1;
@@ -41,25 +41,25 @@ class LeaseCoordinationTest {
 
     private final FixedContext context = new FixedContext();
     private final Holdings holdings = new Holdings();
-    private LeaseCoordination coordination;
+    private LeaseOwnership ownership;
     private int weight = WEIGHT;
     private Process self = Process.PROTOTYPE;
 
     @BeforeEach
     void start() {
         for (int id = 1; id <= 4; id++) context.members.add(FixedContext.participant(id, EXPECTED, WEIGHT));
-        coordination = new LeaseCoordination(RingSettings.of(EXPECTED), holdings, context);
+        ownership = new LeaseOwnership(RingSettings.of(EXPECTED), holdings, context);
         advance();
         receive(new Poll(1, 0, 0));
         self = context.sent(PollReply.class).getLast().process();
     }
 
     private void advance() {
-        coordination.advance(new Goal(weight, EXPECTED), context.ringMembers(), context);
+        ownership.advance(new Goal(weight, EXPECTED), context.ringMembers(), context);
     }
 
     private void receive(RingMessage.Body message) {
-        coordination.onMessage(Members.address(2), message, context);
+        ownership.onMessage(Members.address(2), message, context);
         advance();
     }
 
@@ -85,7 +85,7 @@ class LeaseCoordinationTest {
         context.sent.clear();
         long untilNanos = context.nowNanos + LeaseTime.DEFAULT.promiseNanos();
         while (context.sent(type).isEmpty() && context.nowNanos < untilNanos) {
-            context.nowNanos += Lease.RETRY_NANOS;
+            context.nowNanos += MemberLease.RETRY_NANOS;
             advance();
         }
         assertThat(context.sent(type)).isNotEmpty();
@@ -107,17 +107,17 @@ class LeaseCoordinationTest {
         grantLease(N2, N3);
         weight = WEIGHT - 1;
         advance();
-        assertThat(coordination.announcedWeight()).isEqualTo(WEIGHT);
+        assertThat(ownership.announcedWeight()).isEqualTo(WEIGHT);
         holdings.onReleased(holdings.revocation());
         advance();
-        assertThat(coordination.announcedWeight()).isEqualTo(WEIGHT - 1);
+        assertThat(ownership.announcedWeight()).isEqualTo(WEIGHT - 1);
 
         weight = 0;
         advance();
         weight = WEIGHT;
         advance();
         assertThat(holdings.isReleased()).isFalse();
-        assertThat(coordination.announcedWeight()).isEqualTo(WEIGHT);
+        assertThat(ownership.announcedWeight()).isEqualTo(WEIGHT);
     }
 
     @Test
@@ -126,7 +126,7 @@ class LeaseCoordinationTest {
         grantLease(N2, N3);
         context.members.set(1, context.member("n2").withTags(Tags.of(Map.of("zone", "west")), 1));
         advance();
-        assertThat(coordination.owners().participants()).contains(new Participant("n2", WEIGHT, "west"));
+        assertThat(ownership.owners().participants()).contains(new Participant("n2", WEIGHT, "west"));
     }
 
     @Test
@@ -143,14 +143,14 @@ class LeaseCoordinationTest {
     }
 
     @Test
-    void aVoterWithoutAnEntryCanGiveUpItsSeat() {
+    void aVoterWithoutAnEntryCanGiveUpItsVote() {
         commit(List.of(self, N2, N3), self, N2);
         grantLease(self, N2, N3);
         receive(new Renew(
                 EPOCH,
                 N3.id(),
                 0,
-                new Report("", Coordination.ABSENT, FixedContext.ATTRIBUTES, false, true, false),
+                new Report("", OwnershipStrategy.ABSENT, FixedContext.ATTRIBUTES, false, true, false),
                 0));
         promise(next(Prepare.class)); // the pre-vote
         promise(context.sent(Prepare.class).getLast());
@@ -206,13 +206,13 @@ class LeaseCoordinationTest {
     void theEvictionOfOneOfTwoVotersIsNoFlap() {
         commit(List.of(self, N2), self, N2);
         commit(EPOCH + 1, EPOCH, List.of(self, N2), N2);
-        assertThat(coordination.flaps()).isZero();
+        assertThat(ownership.flaps()).isZero();
     }
 
     @Test
-    void aLeavingVoterKeepsItsSeatWhileAnotherMemberIsJoining() {
+    void aLeavingVoterKeepsItsVoteWhileAnotherMemberIsJoining() {
         commit(List.of(self, N2, N3), self, N2, N3);
-        weight = Coordination.ABSENT;
+        weight = OwnershipStrategy.ABSENT;
         assertThat(next(Renew.class).report().isLeaving()).isFalse();
         context.members.removeLast();
         assertThat(next(Renew.class).report().isLeaving()).isTrue();
@@ -222,9 +222,9 @@ class LeaseCoordinationTest {
     void aMemberThatReachesNoVoterLeavesWithoutWaiting() {
         commit(List.of(N2, N3, N4), self, N2);
         context.nowNanos += LeaseTime.DEFAULT.overdueNanos();
-        weight = Coordination.ABSENT;
+        weight = OwnershipStrategy.ABSENT;
         advance();
-        assertThat(coordination.hasWithdrawn()).isTrue();
+        assertThat(ownership.hasWithdrawn()).isTrue();
     }
 
     @Test
@@ -240,9 +240,8 @@ class LeaseCoordinationTest {
     @Test
     void aLargeRingWithoutAQuorumReadsTheArbiterLessOften() {
         for (int id = 5; id <= 100; id++) context.members.add(FixedContext.participant(id, EXPECTED, WEIGHT));
-        coordination =
-                new LeaseCoordination(RingSettings.of(EXPECTED).withArbiter(ArbiterUse.ALWAYS), holdings, context);
-        for (; context.nowNanos < LeaseTime.DEFAULT.termNanos(); context.nowNanos += Lease.RETRY_NANOS) advance();
+        ownership = new LeaseOwnership(RingSettings.of(EXPECTED).withArbiter(ArbiterUse.ALWAYS), holdings, context);
+        for (; context.nowNanos < LeaseTime.DEFAULT.termNanos(); context.nowNanos += MemberLease.RETRY_NANOS) advance();
         assertThat(context.arbiterCalls).isOne();
     }
 
@@ -256,7 +255,7 @@ class LeaseCoordinationTest {
     }
 
     /** Returns the first renewal that this node sends through the tree of a large ring. */
-    private BatchRenew renewAsRelay() {
+    private BatchRenew renewInBatch() {
         commitLargeRing(EPOCH);
         grantLease(N2, N3);
         return next(BatchRenew.class);
@@ -264,33 +263,32 @@ class LeaseCoordinationTest {
 
     @Test
     void aMemberRenewsInStepWithItsParent() {
-        receive(new BatchRenewal(EPOCH, renewAsRelay().round(), 0b11, LeaseTime.MAX_MILLIS, List.of(), 7));
-        assertThat(coordination.nextDeadlineNanos()).isEqualTo(context.nowNanos + 7_000_000);
+        receive(new BatchRenewal(EPOCH, renewInBatch().round(), 0b11, LeaseTime.MAX_MILLIS, List.of(), 7));
+        assertThat(ownership.nextDeadlineNanos()).isEqualTo(context.nowNanos + 7_000_000);
     }
 
     @Test
-    void aVoterWhoseTermIsRunningOutDoesNotShortenARelayedLease() {
-        int round = renewAsRelay().round();
-        long before = coordination.validUntil().nanos();
-        for (int seat = 0; seat < 3; seat++)
-            receive(new BatchRenewal(EPOCH, round, 1 << seat, seat == 0 ? 100 : LeaseTime.MAX_MILLIS, List.of(), 0));
-        assertThat(coordination.validUntil().nanos()).isGreaterThan(before);
+    void aVoterWhoseTermIsRunningOutDoesNotShortenABatchedLease() {
+        int round = renewInBatch().round();
+        long before = ownership.validUntil().nanos();
+        for (int index = 0; index < 3; index++)
+            receive(new BatchRenewal(EPOCH, round, 1 << index, index == 0 ? 100 : LeaseTime.MAX_MILLIS, List.of(), 0));
+        assertThat(ownership.validUntil().nanos()).isGreaterThan(before);
     }
 
     @Test
     void aRenewalThatWasOnItsWayThroughTheOldTreeIsRepeated() {
-        renewAsRelay();
+        renewInBatch();
         context.sent.clear();
         commitLargeRing(EPOCH + 1);
-        context.nowNanos += Lease.RETRY_NANOS;
+        context.nowNanos += MemberLease.RETRY_NANOS;
         advance();
         assertThat(context.sent).isNotEmpty();
     }
 
     @Test
     void aNewcomerLooksForTheVotersBeforeItTurnsToTheArbiter() {
-        coordination =
-                new LeaseCoordination(RingSettings.of(EXPECTED).withArbiter(ArbiterUse.ALWAYS), holdings, context);
+        ownership = new LeaseOwnership(RingSettings.of(EXPECTED).withArbiter(ArbiterUse.ALWAYS), holdings, context);
         advance();
         assertThat(context.arbiterCalls).isZero();
     }

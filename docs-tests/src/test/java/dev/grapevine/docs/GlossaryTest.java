@@ -1,0 +1,42 @@
+package dev.grapevine.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Keeps the words that {@code docs/reference/glossary.md} has replaced from coming back. */
+class GlossaryTest {
+    private static final Pattern WORD_BOUNDARY = Pattern.compile("[^A-Za-z]+|(?<=[a-z])(?=[A-Z])");
+
+    @ParameterizedTest(name = "{0} in {1}")
+    @CsvSource(delimiter = ';', textBlock = """
+            seat(s|ed)?;     (core|node|coordination)/src/main/.*|docs/.*;             voter
+            heirs?;          (core|node|coordination)/src/main/.*|docs/.*;             preference list
+            blockers?;       (core|node|coordination)/src/main/.*|docs/.*;             wait reason
+            carriers?;       core/.*|docs/explanation/protocols/.*;                    route
+            relay(s|ed)?;    coordination/.*|core/.*/(ring|state|topic)/.*|core/.*Tree.*; parent or gateway
+            echo(es)?;       coordination/.*|core/.*/(protocol|state)/.*;              convergecast
+            """)
+    void aReplacedWordStaysAway(String word, String paths, String replacement) {
+        Pattern replaced = Pattern.compile(word);
+
+        assertThat(texts(paths).filter(file -> words(file).anyMatch(replaced.asMatchPredicate())))
+                .as("files that should say: " + replacement)
+                .isEmpty();
+    }
+
+    private static Stream<Path> texts(String paths) {
+        return Repository.FILES.stream()
+                .filter(file -> file.toString().matches(".*\\.(java|md)"))
+                .filter(file -> file.toString().matches(paths));
+    }
+
+    private static Stream<String> words(Path file) {
+        return WORD_BOUNDARY.splitAsStream(Repository.read(file)).map(word -> word.toLowerCase(Locale.ROOT));
+    }
+}
