@@ -30,6 +30,7 @@
     <module>interop/cassandra</module>
     <module>interop/bitcoin</module>
     <module>agent</module>
+    <module>inspect</module>
     <module>cli</module>
     <module>examples</module>
     <module>examples/spring</module>
@@ -141,6 +142,7 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-agent</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-inspect</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf</artifactId><version>${project.version}</version></dependency>

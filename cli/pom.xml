@@ -14,6 +14,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-caffeine</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-coordination</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-agent</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-inspect</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf-agent</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-redis</artifactId></dependency>
@@ -26,7 +27,6 @@
     <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId></dependency>
     <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId></dependency>
     <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId></dependency>
-    <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <!-- Only sweeps on Spark need it, and they run with the jars of the user's Spark installation. -->

@@ -27,6 +27,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cassandra</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bitcoin</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-agent</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-inspect</artifactId></dependency>
     <dependency>
       <groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId>
       <exclusions><exclusion><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId></exclusion></exclusions>

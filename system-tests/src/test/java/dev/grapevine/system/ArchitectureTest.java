@@ -7,6 +7,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.GeneralCodingRules.ACCESS_STANDARD_STREAMS;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -59,6 +60,7 @@ class ArchitectureTest {
             entry("bitcoin", Set.of("core", "node")),
             entry("serf-agent", Set.of("core", "node", "serf")),
             entry("agent", Set.of("core", "node", "micrometer", "seeds", "tls")),
+            entry("inspect", Set.of("core", "node", "agent", "serf", "redis", "cassandra", "bitcoin")),
             entry("examples", Set.of("core", "node")),
             entry(
                     "cli",
@@ -70,6 +72,7 @@ class ArchitectureTest {
                             "caffeine",
                             "coordination",
                             "agent",
+                            "inspect",
                             "tls",
                             "serf",
                             "serf-agent",
@@ -170,6 +173,37 @@ class ArchitectureTest {
                 .beFreeOfCycles()
                 // Main registers every command, and the commands end with its exit codes.
                 .ignoreDependency(describe("Main", from -> from.isEquivalentTo(Main.class)), alwaysTrue())
+                .check(ALL);
+    }
+
+    @Test
+    void theInspectorsOfTwoSystemsShareOnlyTheModel() {
+        slices().matching("dev.grapevine.inspect.(*)..")
+                .should()
+                .notDependOnEachOther()
+                .ignoreDependency(resideInAnyPackage("..inspect.consul"), resideInAnyPackage("..inspect.serf"))
+                .check(ALL);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"serf", "redis", "cassandra", "bitcoin"})
+    void onlyTheInspectorOfASystemSpeaksItsProtocol(String system) {
+        noClasses()
+                .that(areIn("inspect"))
+                .and()
+                .resideOutsideOfPackages("..inspect." + system, system.equals("serf") ? "..inspect.consul" : "none")
+                .should()
+                .dependOnClassesThat(areIn(system))
+                .check(ALL);
+    }
+
+    @Test
+    void anInspectorNeitherParsesArgumentsNorPrints() {
+        noClasses()
+                .that(areIn("inspect"))
+                .should()
+                .dependOnClassesThat(resideInAnyPackage("picocli.."))
+                .orShould(ACCESS_STANDARD_STREAMS)
                 .check(ALL);
     }
 

@@ -5,7 +5,7 @@ import static dev.grapevine.system.ConsulCluster.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cli.Main;
-import dev.grapevine.cli.inspect.RunningInspector;
+import dev.grapevine.inspect.RunningInspector;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -2,6 +2,8 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
+import dev.grapevine.inspect.cassandra.CassandraAccess;
+import dev.grapevine.inspect.cassandra.CassandraJmx;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,7 +34,7 @@ final class CassandraJmxOptions {
     @Option(
             names = "--jmx-user",
             paramLabel = "NAME",
-            description = "The JMX user; the password is in the variable " + CassandraJmxClient.PASSWORD_VARIABLE + ".")
+            description = "The JMX user; the password is in the variable " + CassandraJmx.PASSWORD_VARIABLE + ".")
     private @Nullable String user;
 
     @Option(
@@ -47,7 +49,7 @@ final class CassandraJmxOptions {
         int jmxPort = port == null ? PORT : port;
         output.checkRange("--jmx-port", jmxPort, 1, 65_535);
         CassandraAccess access =
-                CassandraAccess.of(output, "--jmx-user", user, CassandraJmxClient.PASSWORD_VARIABLE, tls);
+                InspectCassandraCommand.access(output, "--jmx-user", user, CassandraJmx.PASSWORD_VARIABLE, tls);
         Map<Address, InetSocketAddress> byNode = new HashMap<>();
         for (String mapping : addresses) {
             String[] parts = mapping.split("=", 2);

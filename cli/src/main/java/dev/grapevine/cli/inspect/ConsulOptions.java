@@ -1,6 +1,7 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
+import dev.grapevine.inspect.consul.ConsulPool;
 import dev.grapevine.tls.internal.PemFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ final class ConsulOptions {
 
     @Option(
             names = "--probe-writes",
-            description = "Consul: also test writes, by deleting the key " + ConsulRpc.PROBE
+            description = "Consul: also test writes, by deleting the key " + ConsulPool.PROBE
                     + " at each poll. An ACL token is read from CONSUL_HTTP_TOKEN.")
     private boolean probesWrites;
 
@@ -44,17 +45,19 @@ final class ConsulOptions {
             description = "Consul: the name in the servers' certificates (default: server.DATACENTER.consul).")
     private @Nullable String serverName;
 
-    ConsulHealth toHealth(Output output) {
+    ConsulPool toPool(Output output) {
         if ((certificate == null) != (key == null))
             throw output.usageError("--client-cert and --client-key must be given together");
         if (authorities == null && (certificate != null || serverName != null))
             throw output.usageError("--client-cert and --tls-server-name need --ca-file");
         SSLContext tls =
                 authorities == null ? null : output.validated(() -> PemFiles.context(authorities, certificate, key));
-        return new ConsulHealth(
-                new ConsulRpc(System.getenv().getOrDefault("CONSUL_HTTP_TOKEN", ""), tls, serverName),
+        return new ConsulPool(
+                System.getenv().getOrDefault("CONSUL_HTTP_TOKEN", ""),
+                tls,
+                serverName,
                 agents.stream()
-                        .map(agent -> output.address(agent, ConsulAgents.HTTP_PORT))
+                        .map(agent -> output.address(agent, ConsulPool.HTTP_PORT))
                         .toList(),
                 probesWrites);
     }

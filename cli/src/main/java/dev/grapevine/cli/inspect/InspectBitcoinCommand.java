@@ -2,9 +2,10 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.bitcoin.Hash;
 import dev.grapevine.bitcoin.Network;
-import dev.grapevine.cli.inspect.BitcoinNodes.Discovery;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
+import dev.grapevine.inspect.bitcoin.BitcoinInspector;
+import dev.grapevine.inspect.bitcoin.Discovery;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ public final class InspectBitcoinCommand implements Callable<Integer> {
     private @Nullable String txid;
 
     @Mixin
-    private InspectOptions options = new InspectOptions();
+    private InspectOptions options = new InspectOptions(BitcoinRenderer::render);
 
     @Mixin
     private Output output = new Output();

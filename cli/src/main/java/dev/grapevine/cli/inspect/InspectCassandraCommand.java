@@ -4,6 +4,9 @@ import dev.grapevine.cassandra.Partitioner;
 import dev.grapevine.cassandra.node.CassandraObserver;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
+import dev.grapevine.inspect.cassandra.CassandraAccess;
+import dev.grapevine.inspect.cassandra.CassandraCql;
+import dev.grapevine.inspect.cassandra.CassandraInspector;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.NoSuchAlgorithmException;
@@ -96,7 +99,7 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     private CassandraJmxOptions jmx = new CassandraJmxOptions();
 
     @Mixin
-    private InspectOptions options = new InspectOptions();
+    private InspectOptions options = new InspectOptions(SnapshotRenderer::render);
 
     @Mixin
     private Output output = new Output();
@@ -108,7 +111,7 @@ public final class InspectCassandraCommand implements Callable<Integer> {
         Address advertised = advertise == null ? listen : address(output.address(advertise, listen.port()));
         String className = partitioner.contains(".") ? partitioner : "org.apache.cassandra.dht." + partitioner;
         CassandraCql cql = new CassandraCql(
-                CassandraAccess.of(output, "--cql-user", cqlUser, CassandraCql.PASSWORD_VARIABLE, cqlTls),
+                access(output, "--cql-user", cqlUser, CassandraCql.PASSWORD_VARIABLE, cqlTls),
                 probeWrites ? hashing(className) : null);
         try (CassandraInspector inspector =
                 new CassandraInspector(contact, cql, jmx.open(output, contact.port()), listener -> {
@@ -131,6 +134,15 @@ public final class InspectCassandraCommand implements Callable<Integer> {
             Runtime.getRuntime().addShutdownHook(new Thread(inspector::close));
             return options.run(output, inspector);
         }
+    }
+
+    /** Takes the password from the environment, where other users cannot see it. */
+    static CassandraAccess access(
+            Output output, String userOption, @Nullable String user, String variable, boolean tls) {
+        String password = System.getenv().getOrDefault(variable, "");
+        if (user != null && password.isEmpty())
+            throw output.usageError(userOption + " needs the password in the variable " + variable);
+        return new CassandraAccess(user, password, tls);
     }
 
     private Partitioner hashing(String className) {

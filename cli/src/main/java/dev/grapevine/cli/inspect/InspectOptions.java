@@ -5,9 +5,15 @@ import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.PollOptions;
+import dev.grapevine.inspect.ClusterHealth;
+import dev.grapevine.inspect.InspectionSnapshot;
+import dev.grapevine.inspect.SnapshotSource;
+import dev.grapevine.inspect.dashboard.DashboardServer;
+import dev.grapevine.inspect.dashboard.InspectorApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -35,23 +41,12 @@ final class InspectOptions {
                     + " requires a token in GRAPEVINE_HTTP_TOKEN.")
     private String httpAddress = "";
 
+    private final Function<InspectionSnapshot, Page> renderer;
     private final InspectorApi api = new InspectorApi();
     private @Nullable InspectionSnapshot previous;
 
-    /** Takes snapshots of a cluster. */
-    @FunctionalInterface
-    interface SnapshotSource {
-        InspectionSnapshot snapshot() throws IOException, InterruptedException;
-
-        /** Waits until the next poll. A source that receives events as they happen returns early when one arrives. */
-        default void await(Duration interval) throws InterruptedException {
-            Thread.sleep(interval);
-        }
-
-        /** Renders one of this source's snapshots for the terminal. */
-        default Page render(InspectionSnapshot snapshot) {
-            return SnapshotRenderer.render(snapshot);
-        }
+    InspectOptions(Function<InspectionSnapshot, Page> renderer) {
+        this.renderer = renderer;
     }
 
     /** Returns the node to contact first: the positional argument, or {@code --addr}. */
@@ -83,8 +78,11 @@ final class InspectOptions {
     }
 
     private ApiServer listen(Output output) throws IOException {
-        return new DashboardServer(System.getenv())
-                .listen(output.address(httpAddress, HTTP_PORT), api.routes(), output);
+        try {
+            return new DashboardServer(System.getenv()).listen(output.address(httpAddress, HTTP_PORT), api.routes());
+        } catch (IllegalArgumentException invalid) {
+            throw output.usageError(invalid.getMessage());
+        }
     }
 
     private void showIfChanged(Output output, SnapshotSource source, String hint)
@@ -99,7 +97,7 @@ final class InspectOptions {
         api.update(snapshot);
         if (snapshot.equals(previous)) return;
         if (!polling.isOnce()) output.clear();
-        output.print(snapshot, source.render(snapshot).plain("\n" + hint));
+        output.print(snapshot, renderer.apply(snapshot).plain("\n" + hint));
         if (output.hasReport()) output.writeReport(InspectorApi.report(snapshot));
         previous = snapshot;
     }

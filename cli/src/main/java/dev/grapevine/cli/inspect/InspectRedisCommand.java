@@ -3,6 +3,10 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
+import dev.grapevine.inspect.SnapshotDiff;
+import dev.grapevine.inspect.redis.RedisClient;
+import dev.grapevine.inspect.redis.RedisInspector;
+import dev.grapevine.inspect.redis.RedisObserver;
 import dev.grapevine.tls.internal.PemFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -10,14 +14,12 @@ import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import redis.clients.jedis.HostAndPort;
 
 /** {@code grapevine inspect redis}. */
 @Command(
@@ -90,7 +92,7 @@ public final class InspectRedisCommand implements Callable<Integer> {
     private @Nullable String bind;
 
     @Mixin
-    private InspectOptions options = new InspectOptions();
+    private InspectOptions options = new InspectOptions(SnapshotRenderer::render);
 
     @Mixin
     private Output output = new Output();
@@ -103,11 +105,12 @@ public final class InspectRedisCommand implements Callable<Integer> {
             throw output.usageError("--user needs the password in the variable REDISCLI_AUTH");
         if (!join && (yes || bind != null)) throw output.usageError((yes ? "--yes" : "--bind") + " needs --join");
         String host = address.getHostString();
-        HostAndPort contact = RedisClient.address(host, address.getPort());
         RedisInspector inspector = new RedisInspector(
                 new RedisClient(user, password, tlsSettings()),
-                new RedisClient.Endpoint(contact, List.of(serverName == null ? host : serverName)));
-        if (!join) return options.run(output, new SnapshotDiff(inspector::snapshot));
+                host,
+                address.getPort(),
+                serverName == null ? host : serverName);
+        if (!join) return options.run(output, new SnapshotDiff(inspector));
         Address bindAddress = bind == null ? Address.ipv4(0, 0) : Address.parse(bind, 0);
         if (bindAddress == null) throw output.usageError("--bind " + bind + " is not an IP address");
         if (!yes && !confirmJoin()) return ExitCode.FAILED;

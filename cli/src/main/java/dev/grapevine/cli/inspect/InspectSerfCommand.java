@@ -1,6 +1,9 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
+import dev.grapevine.inspect.SnapshotDiff;
+import dev.grapevine.inspect.serf.SerfClient;
+import dev.grapevine.inspect.serf.SerfInspector;
 import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
@@ -53,7 +56,7 @@ public final class InspectSerfCommand implements Callable<Integer> {
     private ConsulOptions consul = new ConsulOptions();
 
     @Mixin
-    private InspectOptions options = new InspectOptions();
+    private InspectOptions options = new InspectOptions(SnapshotRenderer::render);
 
     @Mixin
     private Output output = new Output();
@@ -66,6 +69,6 @@ public final class InspectSerfCommand implements Callable<Integer> {
         return options.run(
                 output,
                 new SnapshotDiff(
-                        new SerfInspector(client, consul.toHealth(output), address, options.hasDashboard(output))));
+                        new SerfInspector(client, consul.toPool(output), address, options.hasDashboard(output))));
     }
 }

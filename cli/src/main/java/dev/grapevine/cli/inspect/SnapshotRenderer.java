@@ -1,10 +1,14 @@
 package dev.grapevine.cli.inspect;
 
+import static dev.grapevine.inspect.MemberNames.abbreviate;
+
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.MemberView;
-import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.inspect.ClusterHealth;
+import dev.grapevine.inspect.InspectionSnapshot;
+import dev.grapevine.inspect.InspectionSnapshot.MemberInfo;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -102,11 +106,5 @@ final class SnapshotRenderer {
             if (!view.error().isEmpty())
                 page.text(("No response from " + String.join(", ", view.members()) + ": " + view.error())
                         .replace('\n', ' '));
-    }
-
-    static String abbreviate(List<String> members) {
-        return members.size() <= 3
-                ? String.join(", ", members)
-                : members.get(0) + ", " + members.get(1) + " and " + (members.size() - 2) + " more";
     }
 }

@@ -1,7 +1,4 @@
-/**
- * Commands that read a running cluster: {@code members}, {@code why}, {@code top} and {@code watch} for Grapevine, and
- * {@code inspect} for other systems, in their own protocols.
- */
+/** {@code grapevine inspect}: the commands that read other systems, and how their snapshots are printed. */
 @NullMarked
 package dev.grapevine.cli.inspect;
 

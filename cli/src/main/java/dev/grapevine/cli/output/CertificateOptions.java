@@ -47,7 +47,8 @@ public final class CertificateOptions {
         return output.validated(() -> Optional.ofNullable(read())).orElse(null);
     }
 
-    private synchronized @Nullable TlsCredentials read() {
+    /** Like {@link #load}, with an {@link IllegalArgumentException} for a file that cannot be used. */
+    public synchronized @Nullable TlsCredentials read() {
         if (provider == null) {
             List<Path> files = Stream.of(
                             orVariable(ca, "CA"),

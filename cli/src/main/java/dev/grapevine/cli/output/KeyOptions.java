@@ -1,6 +1,6 @@
 package dev.grapevine.cli.output;
 
-import dev.grapevine.recording.RecordingException;
+import dev.grapevine.inspect.node.Credentials;
 import dev.grapevine.wire.EncryptionKeys;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 
 /** Reads encryption keys from files or the environment, never from arguments, which other processes can see. */
 public final class KeyOptions {
-    public static final String VARIABLE = "GRAPEVINE_KEY";
+    public static final String VARIABLE = Credentials.KEY_VARIABLE;
     public static final String HELP =
             "A file with the cluster's key, or one key per line (default: the variable " + VARIABLE + ").";
 
@@ -33,21 +33,26 @@ public final class KeyOptions {
     /** Returns the keys in the files, else the key in the environment, else none. An invalid key is a usage error. */
     public List<byte[]> load(Output output) throws IOException {
         try {
-            String text = System.getenv().getOrDefault(VARIABLE, "").strip();
-            if (files.isEmpty()) return text.isEmpty() ? List.of() : List.of(parse(text, VARIABLE));
-            List<byte[]> keys = readFiles();
-            if (keys.isEmpty()) throw output.usageError("--key-file " + files.getFirst() + " is empty");
-            return keys;
-        } catch (RecordingException e) {
+            return read();
+        } catch (IllegalArgumentException e) {
             throw output.usageError(e.getMessage());
         }
+    }
+
+    /** Like {@link #load}, with an {@link IllegalArgumentException} for an invalid key. */
+    public List<byte[]> read() throws IOException {
+        String text = System.getenv().getOrDefault(VARIABLE, "").strip();
+        if (files.isEmpty()) return text.isEmpty() ? List.of() : List.of(parse(text, VARIABLE));
+        List<byte[]> keys = readFiles();
+        if (keys.isEmpty()) throw new IllegalArgumentException("--key-file " + files.getFirst() + " is empty");
+        return keys;
     }
 
     private synchronized List<byte[]> readFiles() throws IOException {
         List<byte[]> keys = new ArrayList<>();
         for (Path file : files) {
             if (!Files.isReadable(file) || Files.isDirectory(file))
-                throw new RecordingException("cannot read the key file " + file);
+                throw new IllegalArgumentException("cannot read the key file " + file);
             byte[] content = pipes.containsKey(file) ? pipes.get(file) : Files.readAllBytes(file);
             if (!Files.isRegularFile(file)) pipes.put(file, content);
             if (content.length == EncryptionKeys.KEY_BYTES) {
@@ -70,11 +75,11 @@ public final class KeyOptions {
      * Parses a key in hexadecimal or Base64.
      *
      * @param source the source of the text, for the error message
-     * @throws RecordingException if it is not a valid key
+     * @throws IllegalArgumentException if it is not a valid key
      */
     private static byte[] parse(String text, String source) {
         return EncryptionKeys.parse(text)
-                .orElseThrow(() -> new RecordingException(
+                .orElseThrow(() -> new IllegalArgumentException(
                         source + ": a key is 32 bytes, 64 hexadecimal digits or 44 characters of Base64"));
     }
 }

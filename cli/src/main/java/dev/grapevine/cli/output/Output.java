@@ -1,6 +1,7 @@
 package dev.grapevine.cli.output;
 
 import dev.grapevine.cli.ExitCode;
+import dev.grapevine.inspect.HostPort;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
@@ -115,27 +116,12 @@ public class Output {
 
     /** Parses and resolves {@code host}, {@code host:port} or {@code [v6]:port}. */
     public InetSocketAddress address(String text, int defaultPort) {
-        InetSocketAddress name = unresolvedAddress(text, defaultPort);
-        InetSocketAddress address = new InetSocketAddress(name.getHostString(), name.getPort());
-        if (address.isUnresolved()) throw usageError("unknown host '" + name.getHostString() + "'");
-        return address;
+        return validated(() -> HostPort.resolve(text, defaultPort));
     }
 
     /** Like {@link #address}, without resolving the host. */
     public InetSocketAddress unresolvedAddress(String text, int defaultPort) {
-        if (text.contains("@") || text.contains("://")) // never repeated, since it may hold a password
-        throw usageError("give the address as HOST:PORT, without a scheme, user or password");
-        int colon = text.lastIndexOf(':');
-        // Several colons without brackets mean an IPv6 address without a port.
-        boolean hasPort = text.startsWith("[") ? colon > text.indexOf(']') : colon >= 0 && text.indexOf(':') == colon;
-        String host = hasPort ? text.substring(0, colon) : text;
-        try {
-            int port = hasPort ? Integer.parseInt(text.substring(colon + 1)) : defaultPort;
-            if (!host.isEmpty()) return InetSocketAddress.createUnresolved(host, port);
-        } catch (IllegalArgumentException e) {
-            throw usageError(text + " is not an address like 10.0.0.5:" + defaultPort);
-        }
-        throw usageError("unknown host '' in " + text);
+        return validated(() -> HostPort.parse(text, defaultPort));
     }
 
     /** Throws a usage error if the value is outside the inclusive range. */

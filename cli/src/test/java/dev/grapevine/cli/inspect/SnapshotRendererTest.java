@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.MemberView;
-import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.cli.output.Output;
+import dev.grapevine.inspect.ClusterHealth;
+import dev.grapevine.inspect.InspectionSnapshot;
+import dev.grapevine.inspect.InspectionSnapshot.MemberInfo;
+import dev.grapevine.inspect.dashboard.InspectorApi;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;

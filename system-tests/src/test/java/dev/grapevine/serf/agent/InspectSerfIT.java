@@ -5,7 +5,7 @@ import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cli.Main;
-import dev.grapevine.cli.inspect.RunningInspector;
+import dev.grapevine.inspect.RunningInspector;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;

@@ -1,0 +1,42 @@
+package dev.grapevine.cli.manage;
+
+import dev.grapevine.cli.output.Numbers;
+import dev.grapevine.cli.output.Page;
+import dev.grapevine.management.CoordinationReport;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** {@code grapevine locks}. */
+@Command(
+        name = "locks",
+        description = "Show who holds each lock or leads its election, and who waits.",
+        footer = {"  grapevine locks --addr 10.0.0.5:7946", "  grapevine locks invoice-7 --json"})
+public final class LocksCommand extends CoordinationCommand {
+    LocksCommand() {
+        super(CoordinationReport.Part.LOCKS);
+    }
+
+    @Override
+    Page page(CoordinationReport report) {
+        return new Page(Numbers.count(
+                                report.locks().stream()
+                                        .filter(lock -> lock.token() != 0)
+                                        .count(),
+                                "lock") + " held")
+                .table(
+                        "Locks",
+                        List.of("group", "lock", "member", "held for", "fencing token", "waiters"),
+                        report.locks().stream().map(LocksCommand::row).toList());
+    }
+
+    private static List<String> row(CoordinationReport.LockInfo lock) {
+        boolean isHeld = lock.token() != 0;
+        return List.of(
+                lock.group(),
+                oneLine(lock.name()),
+                lock.member(),
+                isHeld ? Numbers.millis((double) lock.heldMillis()) : "",
+                isHeld ? String.valueOf(lock.token()) : "",
+                String.valueOf(lock.waiters()));
+    }
+}

@@ -1,0 +1,64 @@
+package dev.grapevine.cli.manage;
+
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Page;
+import dev.grapevine.stack.InspectionReport;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code grapevine members}. */
+@Command(
+        name = "members",
+        description = "List the members that a running node knows.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "  grapevine members --addr 10.0.0.5:7946",
+            "  grapevine members --addr orders-0 --cluster shop --key-file shop.key --json"
+        })
+public final class MembersCommand implements Callable<Integer> {
+    @Mixin
+    private TargetNode target = new TargetNode();
+
+    @Mixin
+    private Output output = new Output();
+
+    @Override
+    public Integer call() throws IOException {
+        InspectionReport report = target.fetchReport("", output);
+        Page page = page(report).table("Members", List.of("name", "status", "address", "tags", "why"), rows(report));
+        int missing = report.memberCount() - report.members().size();
+        if (missing > 0) page.text("... and " + missing + " more (response truncated)");
+        return output.show(report, page, true);
+    }
+
+    /** Returns a page whose title names the responding node, and that reports a name conflict if there is one. */
+    static Page page(InspectionReport report) {
+        Map<String, Long> counters = report.metrics();
+        Page page = new Page(report.node() + " at " + report.address() + " knows " + report.memberCount()
+                + (report.memberCount() == 1 ? " member: " : " members: ")
+                + counters.entrySet().stream()
+                        .filter(counter -> counter.getKey().startsWith("members_") && counter.getValue() > 0)
+                        .map(counter ->
+                                counter.getValue() + " " + counter.getKey().substring("members_".length()))
+                        .collect(Collectors.joining(", ")));
+        return report.nameConflict() == null
+                ? page
+                : page.outcome(false, "Excluded from the cluster: " + report.nameConflict());
+    }
+
+    private static List<List<String>> rows(InspectionReport report) {
+        return report.members().stream()
+                .map(member -> List.of(
+                        member.name(),
+                        member.status(),
+                        member.address(),
+                        member.tags().entrySet().stream().map(Object::toString).collect(Collectors.joining(" ")),
+                        String.join("", member.why())))
+                .toList();
+    }
+}

@@ -1,0 +1,70 @@
+package dev.grapevine.cli.manage;
+
+import dev.grapevine.cli.ExitCode;
+import dev.grapevine.cli.output.Numbers;
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Page;
+import dev.grapevine.cli.output.PollOptions;
+import dev.grapevine.inspect.node.MemberChange;
+import dev.grapevine.stack.InspectionReport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code grapevine watch}. */
+@Command(
+        name = "watch",
+        description = "Print each member that joins, leaves, fails or returns, as a running node sees it.",
+        mixinStandardHelpOptions = true,
+        footer = {"  grapevine watch --addr 10.0.0.5:7946", "  grapevine watch --addr 10.0.0.5:7946 --json"})
+public final class WatchCommand implements Callable<Integer> {
+    private static final int MAX_REPORTED_CHANGES = 1_000; // most recent changes kept for --report
+
+    @Mixin
+    private TargetNode target = new TargetNode();
+
+    @Mixin
+    private PollOptions polling = new PollOptions(Duration.ofSeconds(1));
+
+    @Mixin
+    private Output output = new Output();
+
+    private final List<MemberChange> changes = new ArrayList<>();
+    private @Nullable InspectionReport previous;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        polling.repeat(output, this::poll, Thread::sleep);
+        return ExitCode.OK;
+    }
+
+    private void poll() throws IOException {
+        InspectionReport report = target.fetchReport("", output);
+        if (previous == null)
+            output.printLine(
+                    report.node() + " knows " + Numbers.count(report.memberCount(), "member") + "; changes follow");
+        else MemberChange.between(previous, report).forEach(this::print);
+        previous = report;
+        if (output.hasReport())
+            output.writeReport(
+                    MembersCommand.page(report).records("Events", changes).html());
+    }
+
+    private void print(MemberChange change) {
+        if (output.isJson()) output.print(change, new Page(""));
+        else
+            output.printLine(Page.event(
+                    change.time(),
+                    change.name(),
+                    change.status(),
+                    "its address is " + change.address(),
+                    change.why().isEmpty() ? List.of() : List.of(change.why())));
+        if (changes.size() == MAX_REPORTED_CHANGES) changes.removeFirst();
+        changes.add(change);
+    }
+}

@@ -1,0 +1,61 @@
+package dev.grapevine.inspect.dashboard;
+
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.agent.http.AuthFilter;
+import dev.grapevine.agent.http.ReloadingKeyStore;
+import dev.grapevine.agent.http.Route;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Starts the HTTP server of a command, with the agent's {@code http} settings from the environment. */
+public final class DashboardServer {
+    private static final String PREFIX = "GRAPEVINE_HTTP_";
+
+    private final Map<String, String> environment;
+
+    public DashboardServer(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    /** Returns a setting such as {@code TOKEN}; empty if it is not set. */
+    public String setting(String name) {
+        return environment.getOrDefault(PREFIX + name, "");
+    }
+
+    public DashboardServer withToken(String token) {
+        Map<String, String> changed = new HashMap<>(environment);
+        changed.put(PREFIX + "TOKEN", token);
+        return new DashboardServer(changed);
+    }
+
+    public boolean isOpen() {
+        return setting("OPEN").equals("true");
+    }
+
+    /** @throws IllegalArgumentException if a setting is invalid */
+    public ApiServer listen(InetSocketAddress address, List<Route> routes) throws IOException {
+        Set<String> hostNames = new HashSet<>(AuthFilter.localHostNames());
+        hostNames.addAll(List.of(setting("NAMES").split(",", -1)));
+        String token = setting("TOKEN");
+        String chain = setting("CERTIFICATE");
+        String key = setting("PRIVATE_KEY");
+        try {
+            AuthFilter.checkProtected(address, token, isOpen());
+            ReloadingKeyStore tls =
+                    chain.isEmpty() && key.isEmpty() ? null : new ReloadingKeyStore(Path.of(chain), Path.of(key));
+            return new ApiServer(address, tls, new AuthFilter(token.isEmpty() ? null : token, hostNames), routes);
+        } catch (BindException e) {
+            throw new IOException(
+                    "--http " + address.getHostString() + ":" + address.getPort() + " cannot be used: "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.grapevine.inspect.redis;
+
+import dev.grapevine.inspect.Condition;
+import dev.grapevine.inspect.redis.RedisFailure.Kind;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** Checks that clients can connect to every master and read from it. */
+final class RedisReads {
+    private static final String COMMAND = "cmdstat_";
+    private static final List<String> REFUSALS = List.of("BUSY", "CLUSTERDOWN", "LOADING");
+    private static final List<String> DISCONNECTIONS = List.of(
+            "evicted_clients", "client_output_buffer_limit_disconnections", "client_query_buffer_limit_disconnections");
+
+    private final RedisTopology cluster;
+    private final RedisTopology earlier;
+    private final Condition.Builder reads;
+
+    RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builder reads) {
+        this.cluster = cluster;
+        this.earlier = earlier;
+        this.reads = reads;
+    }
+
+    /** Checks all masters, given the probes of each by its id. */
+    void check(Map<String, List<RedisProbe>> probes) {
+        checkClusterState();
+        // If no announced address works, this host may just be outside the clients' network.
+        boolean isAmongClients = probes.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(probe -> probe.read() == null || probe.read().isErrorReply());
+        for (RedisNodeLine master : cluster.masters()) {
+            if (cluster.isLoading(master)) reads.down(master.name() + " is loading its data");
+            else if (cluster.isLost(master) && !cluster.isRunning(master))
+                reads.down(master.name() + " does not respond");
+            else if (!cluster.responds(master)) addFailure(master.name(), cluster.errorOf(master), isAmongClients);
+            else if (!cluster.replyOf(master).isClusterDown()) {
+                for (RedisProbe probe : probes.getOrDefault(master.id(), List.of()))
+                    checkProbe(master, probe, isAmongClients);
+                checkOtherClients(master);
+                checkSlowCommands(master);
+            }
+        }
+    }
+
+    private void checkClusterState() {
+        List<RedisNodeLine> responding = cluster.responding();
+        List<RedisNodeLine> down = responding.stream()
+                .filter(node -> cluster.replyOf(node).isClusterDown())
+                .toList();
+        if (down.isEmpty()) return;
+        boolean isEverywhere = down.size() == responding.size();
+        String violation = "CLUSTERDOWN on " + down.size() + " of " + responding.size() + " responding servers"
+                + (isEverywhere ? "" : " (" + RedisTopology.names(down) + ")");
+        // A master that was replaced during a split still refuses the clients on its side.
+        if (isEverywhere || down.stream().anyMatch(node -> !node.slots().isEmpty())) reads.down(violation);
+        else reads.degraded(violation);
+    }
+
+    private void checkProbe(RedisNodeLine master, RedisProbe probe, boolean isAmongClients) {
+        String address = probe.address().toString();
+        String name = address.equals(master.name()) ? address : master.name() + ", announced as " + address + ",";
+        RedisFailure failure = probe.read();
+        if (probe.isSlow())
+            reads.degraded(name + " takes over " + RedisProbe.SLOW.toMillis() + " ms for a GET: see SLOWLOG GET");
+        else if (failure == null) reads.verified("GET is answered at the announced addresses");
+        else if (failure.kind() == Kind.DENIED && cluster.replyOf(master).isComplete())
+            reads.verified("the announced addresses respond, with cluster_state:ok (this user may not GET)");
+        else addFailure(name, failure, isAmongClients);
+    }
+
+    private void addFailure(String master, RedisFailure failure, boolean isAmongClients) {
+        String clause = failure.describe(master, "requests");
+        if (failure.affectsAllClients() || (failure.kind() == Kind.WRONG_ADDRESS && isAmongClients)) reads.down(clause);
+        else reads.notObserved(clause);
+    }
+
+    /** Finds faults that come and go, or hit only some clients, in the server's counters. */
+    private void checkOtherClients(RedisNodeLine master) {
+        RedisReply now = cluster.replyOf(master);
+        RedisReply before = earlier.replyOf(master);
+        for (String error : REFUSALS)
+            if (now.hasRisen("errorstat_" + error, before))
+                reads.down(master.name() + " has just refused requests (" + error + ")");
+        if (now.hasRisen("rejected_connections", before))
+            reads.down(master.name() + " has just rejected connections (maxclients or protected-mode)");
+        if (now.hasRisen("errorstat_WRONGPASS", before))
+            reads.degraded(master.name() + " has just refused a login (WRONGPASS): see ACL LOG");
+        for (String counter : DISCONNECTIONS)
+            if (now.hasRisen(counter, before))
+                reads.down(master.name() + " has just disconnected clients (" + counter + " rises)");
+    }
+
+    /** A server runs one command at a time, but a probe may slip in between two slow ones. */
+    private void checkSlowCommands(RedisNodeLine master) {
+        RedisReply now = cluster.replyOf(master);
+        RedisReply before = earlier.replyOf(master);
+        for (String field : now.info().keySet()) {
+            if (!field.startsWith(COMMAND) || !now.hasRisen(field, before)) continue;
+            long meanMicros = (now.number(field, "usec") - before.number(field, "usec"))
+                    / (now.number(field) - before.number(field));
+            if (meanMicros / 1000 > RedisProbe.SLOW.toMillis())
+                reads.degraded(master.name() + " has just been blocked for " + meanMicros / 1000 + " ms by "
+                        + field.substring(COMMAND.length()).toUpperCase(Locale.ROOT) + ": see SLOWLOG GET");
+        }
+    }
+}

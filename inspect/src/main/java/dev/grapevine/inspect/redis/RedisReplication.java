@@ -1,0 +1,68 @@
+package dev.grapevine.inspect.redis;
+
+import dev.grapevine.inspect.Condition;
+import java.util.Collection;
+import java.util.List;
+
+/** Checks that each replica has applied what its master had written by the earlier poll, however busy they are. */
+final class RedisReplication {
+    private static final int MAX_SILENCE_SECONDS = 10; // the default of min-replicas-max-lag
+
+    private final RedisTopology cluster;
+    private final RedisTopology earlier;
+    private final Condition.Builder replication;
+
+    RedisReplication(RedisTopology cluster, RedisTopology earlier, Condition.Builder replication) {
+        this.cluster = cluster;
+        this.earlier = earlier;
+        this.replication = replication;
+    }
+
+    void check(Collection<String> notes) {
+        List<RedisNodeLine> replicas =
+                cluster.servers().stream().filter(node -> node.is("slave")).toList();
+        if (replicas.isEmpty()) replication.verified("the cluster has no replicas");
+        replicas.forEach(this::checkReplica);
+        cluster.responding().forEach(this::checkAcks);
+        List<RedisNodeLine> alone = cluster.masters().stream()
+                .filter(master -> cluster.replicasOf(master).stream().allMatch(replica -> replica.is("nofailover")))
+                .toList();
+        if (!alone.isEmpty()) notes.add("No replica is set up to take over from " + RedisTopology.names(alone) + ".");
+    }
+
+    private void checkReplica(RedisNodeLine replica) {
+        RedisReply reply = cluster.replyOf(replica);
+        RedisNodeLine master = cluster.node(replica.master());
+        if (reply.field("master_link_status").equals("down"))
+            replication.degraded("the replication link from " + cluster.nameOf(replica.master()) + " to "
+                    + replica.name()
+                    + (reply.field("master_sync_in_progress").equals("1") ? " is down (synchronizing)" : " is down"));
+        else if (master == null
+                || !reply.isComplete()
+                || !reply.field("master_replid").equals(earlier.replyOf(master).field("master_replid")))
+            replication.notObserved("the offset of " + replica.name() + " cannot be compared with its master's");
+        else checkOffset(replica, master);
+    }
+
+    private void checkOffset(RedisNodeLine replica, RedisNodeLine master) {
+        long missing = earlier.replyOf(master).number("master_repl_offset")
+                - cluster.replyOf(replica).number("slave_repl_offset");
+        if (missing <= 0) replication.verified("the links are up, and the offsets follow the masters'");
+        else
+            replication.degraded(
+                    replica.name() + " is " + (missing < 1_000_000 ? missing + " bytes" : missing / 1_000_000 + " MB")
+                            + " behind " + master.name() + ", which a failover would lose");
+    }
+
+    /** Finds a link that counts as up until {@code repl-timeout}, although the replica's acks, one a second, have stopped. */
+    private void checkAcks(RedisNodeLine master) {
+        RedisReply reply = cluster.replyOf(master);
+        for (int i = 0; !reply.field("slave" + i).isEmpty(); i++) {
+            String link = "slave" + i;
+            long silence = reply.number(link, "lag");
+            if (reply.field(link, "state").equals("online") && silence > MAX_SILENCE_SECONDS)
+                replication.degraded("replication from " + master.name() + " to " + reply.field(link, "ip") + ":"
+                        + reply.field(link, "port") + " has stalled for " + silence + " s");
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package dev.grapevine.inspect.serf;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.inspect.InspectionSnapshot;
+import dev.grapevine.inspect.consul.ConsulPool;
+import dev.grapevine.serf.memberlist.Encryptor;
+import dev.grapevine.serf.memberlist.Keyring;
+import dev.grapevine.serf.memberlist.PushPull;
+import dev.grapevine.serf.memberlist.PushPull.NodeState;
+import dev.grapevine.serf.memberlist.StreamCodec;
+import dev.grapevine.serf.memberlist.WireSettings;
+import dev.grapevine.serf.types.Bytes;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests views that real agents hold only briefly, using stub servers with fixed responses. */
+@Timeout(60)
+class SerfInspectorIT {
+    private final WireSettings wire = new WireSettings(Bytes.EMPTY, false, 1);
+    private final Keyring keys = new Keyring(List.of(Bytes.of(new byte[16])));
+
+    @TempDir
+    private Path folder;
+
+    private SerfInspector inspector(ServerSocket contact) throws IOException {
+        Path key = Files.writeString(folder.resolve("key"), Base64.getEncoder().encodeToString(new byte[16]));
+        return new SerfInspector(
+                new SerfClient(wire, key),
+                new ConsulPool("", null, null, List.of(), false),
+                (InetSocketAddress) contact.getLocalSocketAddress(),
+                false);
+    }
+
+    @Test
+    void aMemberMissingFromOneViewIsShownAsUnknown() throws Exception {
+        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        try (ServerSocket shared = new ServerSocket(0, 100, loopback);
+                ServerSocket divergent = new ServerSocket(0, 100, loopback)) {
+            List<NodeState> all = new ArrayList<>();
+            for (int i = 0; i < 40; i++) all.add(alive("m" + i, shared));
+            all.add(alive("odd", divergent));
+            respond(shared, all);
+            respond(divergent, all.subList(1, all.size()));
+            SerfInspector inspector = inspector(shared);
+            for (int attempt = 0; attempt < 5; attempt++)
+                assertThat(inspector.snapshot().views())
+                        .filteredOn(view ->
+                                !view.suspicions().isEmpty() || !view.error().isEmpty())
+                        .containsExactly(MemberView.of("odd", Map.of("m0", "unknown")));
+        }
+    }
+
+    @Test
+    void anInvalidAddressDoesNotHideOtherMembers() throws Exception {
+        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        try (ServerSocket port = new ServerSocket(0, 100, loopback)) {
+            respond(port, List.of(alive("a", port), new NodeState("odd", Bytes.of(new byte[5]), 1, null, 1, 0, null)));
+            InspectionSnapshot view = inspector(port).snapshot();
+            assertThat(view.members())
+                    .extracting(InspectionSnapshot.MemberInfo::name)
+                    .containsExactly("a");
+        }
+    }
+
+    private static NodeState alive(String name, ServerSocket server) {
+        return new NodeState(
+                name, Bytes.of(server.getInetAddress().getAddress()), server.getLocalPort(), null, 1, 0, null);
+    }
+
+    private void respond(ServerSocket port, List<NodeState> members) {
+        Bytes state = new StreamCodec(wire, new Encryptor(keys, new SecureRandom()))
+                .encode(new PushPull(false, members, Bytes.EMPTY), false);
+        Thread.ofPlatform().daemon().start(() -> {
+            while (!port.isClosed())
+                try (Socket client = port.accept()) {
+                    client.getOutputStream().write(state.array());
+                    client.getInputStream().readAllBytes(); // closing earlier would reset the connection
+                } catch (IOException e) {
+                    // Either the test is over, or the inspector reports the error.
+                }
+        });
+    }
+}
