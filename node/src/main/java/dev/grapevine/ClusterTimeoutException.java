@@ -14,10 +14,6 @@ public final class ClusterTimeoutException extends GrapevineException {
 
     private final String[] missing;
 
-    ClusterTimeoutException(String message) {
-        this(message, List.of());
-    }
-
     /** Appends the names in {@code missing}, if any, to a {@code message} that lists none. */
     public ClusterTimeoutException(String message, Collection<String> missing) {
         super(

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.wire.Utf8;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -16,7 +17,17 @@ import java.util.function.Function;
  */
 public interface Codec<T> {
     /** UTF-8. Rejects malformed bytes and unpaired surrogates instead of replacing them. */
-    Codec<String> STRING = new Utf8Codec();
+    Codec<String> STRING = new Codec<>() {
+        @Override
+        public byte[] encode(String value) throws IOException {
+            return Utf8.encode(value);
+        }
+
+        @Override
+        public String decode(byte[] bytes) throws IOException {
+            return Utf8.decode(bytes, 0, bytes.length);
+        }
+    };
 
     /** The bytes themselves. */
     Codec<byte[]> BYTES = of(bytes -> bytes, bytes -> bytes);

@@ -14,7 +14,13 @@ public final class DecodingException extends GrapevineException {
     private final @Nullable String key;
     private final @Nullable String origin;
 
-    DecodingException(String kind, String collection, @Nullable String key, @Nullable String origin, Throwable cause) {
+    /**
+     * Creates the exception; see the accessors for the arguments.
+     *
+     * @param kind of the collection, such as {@code map}
+     */
+    public DecodingException(
+            String kind, String collection, @Nullable String key, @Nullable String origin, Throwable cause) {
         super(
                 "cannot decode " + (key == null ? "a value" : "key \"" + key + "\"") + " of " + kind + " \""
                         + collection + "\" from " + (origin == null ? "an unknown member" : origin) + ": " + cause,

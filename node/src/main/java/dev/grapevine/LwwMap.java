@@ -1,18 +1,11 @@
 package dev.grapevine;
 
-import dev.grapevine.state.Entry;
-import dev.grapevine.state.Namespaces;
-import dev.grapevine.state.StateKey;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,61 +19,38 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <V> the type of the values
  */
-public final class LwwMap<V> {
+public interface LwwMap<V> {
     /**
      * A changed entry.
      *
      * @param value null if it was deleted or has expired
      * @param expired whether its time to live has ended
      */
-    public record Change<V>(String key, @Nullable V value, boolean expired) {}
-
-    private final Replica replica;
-    private final String namespace;
-    private final Function<String, Optional<byte[]>> reader;
-    private final CheckedCodec<V> codec;
-
-    LwwMap(Replica replica, String name, CheckedCodec<V> codec) {
-        this.replica = replica;
-        this.namespace = Namespaces.lwwMap(name);
-        this.reader = replica.reader("", namespace);
-        this.codec = codec;
-    }
+    record Change<V>(String key, @Nullable V value, boolean expired) {}
 
     /**
      * Returns the value of a key from the local replica.
      *
      * @throws DecodingException if the codec rejects it
      */
-    public Optional<V> get(String key) {
-        return reader.apply(key)
-                .map(bytes -> decode(key, bytes, () -> replica.store().get(StateKey.shared(namespace, key))));
-    }
-
-    private V decode(String key, byte[] bytes, Supplier<@Nullable Entry> source) {
-        return codec.decode(bytes, key, () -> codec.failures().writerOf(source.get()));
-    }
+    Optional<V> get(String key);
 
     /**
      * Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. It includes those whose
      * values cannot be decoded.
      */
-    public Set<String> keys() {
+    default Set<String> keys() {
         return keys("");
     }
 
     /** Like {@link #keys()}, but copies and sorts only the keys with this prefix. It still visits all keys. */
-    public Set<String> keys(String prefix) {
-        return replica.names("", namespace, prefix);
-    }
+    Set<String> keys(String prefix);
 
     /**
      * Returns a live, read-only view. It omits keys that cannot be decoded, and is {@linkplain ReplicatedState weakly
      * consistent}. A lookup decodes one value; {@code size} and iteration decode all, in the order of their keys.
      */
-    public Map<String, V> asMap() {
-        return MapView.of(this::keys, this::get);
-    }
+    Map<String, V> asMap();
 
     /**
      * Sets the value of a key.
@@ -89,9 +59,7 @@ public final class LwwMap<V> {
      *     is exceeded, such as that of the memory for waiting writes
      * @throws IllegalArgumentException if the codec cannot encode the value, or cannot decode the result
      */
-    public CompletableFuture<WriteResult> put(String key, V value) {
-        return write(key, codec.encodeForStorage(key, value));
-    }
+    CompletableFuture<WriteResult> put(String key, V value);
 
     /**
      * Sets a value that {@linkplain ReplicatedState expires}. The key is then absent, as after a delete at the time of this
@@ -100,10 +68,7 @@ public final class LwwMap<V> {
      * @param timeToLive from when the write is accepted, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
-    public CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive) {
-        return replica.write(
-                StateKey.shared(namespace, key), codec.encodeForStorage(key, value), null, true, timeToLive);
-    }
+    CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive);
 
     /**
      * Sets several keys. This is no transaction: members may see some of the writes before the others. If the codec rejects
@@ -111,58 +76,22 @@ public final class LwwMap<V> {
      *
      * @return the last write, whose replication implies that of the others; fails if any of them does
      */
-    public CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values) {
-        return replica.writeAll(codec.encodeForStorage(values), key -> StateKey.shared(namespace, key), true);
-    }
+    CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values);
 
     /**
      * Deletes a key, even one that this node has not seen yet: the tombstone wins against older writes still in flight.
      */
-    public CompletableFuture<WriteResult> remove(String key) {
-        return write(key, null);
-    }
-
-    private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {
-        return replica.write(StateKey.shared(namespace, key), value, null, true);
-    }
+    CompletableFuture<WriteResult> remove(String key);
 
     /**
      * Adds a listener for changes. If it falls behind, it skips intermediate values and gets the latest value of each key. A
      * value that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
      */
-    public Subscription onChange(Consumer<? super Change<V>> listener) {
-        Objects.requireNonNull(listener, "listener must not be null");
-        return listen(key -> true, listener);
-    }
+    Subscription onChange(Consumer<? super Change<V>> listener);
 
     /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
-    public Subscription onChange(String prefix, Consumer<? super Change<V>> listener) {
-        Objects.requireNonNull(listener, "listener must not be null");
-        StateKey.checkName(Objects.requireNonNull(prefix, "prefix must not be null"));
-        return listen(key -> key.startsWith(prefix), listener);
-    }
+    Subscription onChange(String prefix, Consumer<? super Change<V>> listener);
 
     /** Like {@link #onChange(Consumer)}, for one key. */
-    public Subscription onKeyChange(String key, Consumer<? super Change<V>> listener) {
-        Objects.requireNonNull(listener, "listener must not be null");
-        return listen(StateKey.checkName(key)::equals, listener);
-    }
-
-    private Subscription listen(Predicate<String> keys, Consumer<? super Change<V>> listener) {
-        return replica.listen(namespace, keys, change -> {
-            if (!isSame(change.before(), change.after()))
-                CheckedCodec.skippingFailure(() -> changeOf(change.key().name(), change.after()))
-                        .ifPresent(listener);
-        });
-    }
-
-    private Change<V> changeOf(String key, Entry entry) {
-        byte[] bytes = entry.latestValue();
-        return new Change<>(key, bytes == null ? null : decode(key, bytes, () -> entry), entry.hasExpired());
-    }
-
-    /** A concurrent write that loses the conflict changes the entry, but not its visible value. */
-    private static boolean isSame(Entry before, Entry after) {
-        return before.hasValue() ? after.hasValue() && before.latest().equals(after.latest()) : !after.hasValue();
-    }
+    Subscription onKeyChange(String key, Consumer<? super Change<V>> listener);
 }

@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 
 /** Everything that a node measures; see {@link Meters}. Later versions add constants. */
@@ -165,7 +166,7 @@ public enum Metric {
 
     /** Returns the name for a metrics library, such as {@code grapevine.ring.voters.alive}. */
     public String meterName() {
-        return "grapevine." + Meters.tag(this).replace('_', '.');
+        return "grapevine." + name().toLowerCase(Locale.ROOT).replace('_', '.');
     }
 
     public Type type() {
@@ -184,13 +185,5 @@ public enum Metric {
     /** Returns whether the first tag is a name that the application chose. All other tags have a few fixed values. */
     public boolean hasNameTag() {
         return !tags.isEmpty() && NAME_TAGS.contains(tags.getFirst());
-    }
-
-    Meters.Sample of(double value, String... tagValues) {
-        return new Meters.Sample(this, List.of(tagValues), value);
-    }
-
-    Meters.Sample of(long value, String... tagValues) {
-        return of((double) value, tagValues);
     }
 }

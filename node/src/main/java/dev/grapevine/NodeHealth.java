@@ -166,10 +166,6 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         public List<String> members() {
             return feature() == Feature.NETWORK ? affected : List.of();
         }
-
-        Reason withCommand(String other) {
-            return new Reason(kind, affected, since, message, other);
-        }
     }
 
     /** How a feature reports its health; see {@link Grapevine#onHealthCheck}. It must be thread-safe and must not block. */

@@ -1,8 +1,6 @@
 package dev.grapevine;
 
 import dev.grapevine.core.RejectionReason;
-import dev.grapevine.internal.CommandRejectedException;
-import dev.grapevine.runtime.Driver;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -16,21 +14,15 @@ public final class RejectedException extends GrapevineException {
 
     /** Creates the exception, with a message for people. */
     public RejectedException(RejectionReason reason, String message) {
-        this(reason, message, null);
+        this(reason, message, null, null);
     }
 
-    RejectedException(RejectionReason reason, String message, @Nullable Throwable cause) {
-        this(reason, message, cause, null);
-    }
-
-    RejectedException(RejectionReason reason, String message, @Nullable Throwable cause, @Nullable String collection) {
+    /** Creates the exception with a cause, a {@link #collection}, or both. */
+    public RejectedException(
+            RejectionReason reason, String message, @Nullable Throwable cause, @Nullable String collection) {
         super(message, cause);
         this.collection = collection;
         this.reason = Objects.requireNonNull(reason, "reason must not be null");
-    }
-
-    RejectedException(CommandRejectedException rejection) {
-        this(rejection.reason(), rejection.getMessage());
     }
 
     /** Returns why the operation was rejected. */
@@ -50,11 +42,5 @@ public final class RejectedException extends GrapevineException {
     @Override
     public boolean isRetryable() {
         return reason.isRetryable();
-    }
-
-    /** Rejects an action, such as {@code open ring jobs}, if the node has stopped. */
-    static void throwIfClosed(Driver driver, String action) {
-        if (driver.closed().isDone())
-            throw new RejectedException(RejectionReason.CLOSED, "cannot " + action + ": the node is closed");
     }
 }

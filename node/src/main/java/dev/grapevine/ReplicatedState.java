@@ -1,13 +1,7 @@
 package dev.grapevine;
 
-import dev.grapevine.core.RejectionReason;
-import dev.grapevine.state.Namespaces;
-import dev.grapevine.state.StateCommand;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Eventually consistent state that is fully replicated to every member: CRDTs that any node may write, and per-node
@@ -38,19 +32,9 @@ import org.jspecify.annotations.Nullable;
  * hides it when its own clock passes that, also while it is cut off, and tells its listeners. So members differ by at most
  * their clock skew. The next write of the key replaces the deadline, or removes it if it has no time to live.
  */
-public final class ReplicatedState {
-    private final Replica replica;
-    private final @Nullable NodeStore store;
-    private final DecodingFailures failures;
-
-    ReplicatedState(Replica replica, @Nullable NodeStore store, DecodingFailures failures) {
-        this.failures = failures;
-        this.replica = replica;
-        this.store = store;
-    }
-
+public interface ReplicatedState {
     /** Returns the per-node state, with all its keys. Each node writes only its own. */
-    public <V> NodeState<V> nodeState(Codec<V> codec) {
+    default <V> NodeState<V> nodeState(Codec<V> codec) {
         return nodeState("", codec);
     }
 
@@ -58,33 +42,19 @@ public final class ReplicatedState {
      * Returns the part of the per-node state whose keys have this prefix, which keeps values of other types out. The keys that
      * its methods take and return do not include the prefix.
      */
-    public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {
-        return new NodeState<>(
-                replica,
-                prefix,
-                new CheckedCodec<>(codec, "node state", replica.owner(), failures),
-                key -> ServiceRegistry.ownsKey(key) || key.equals(Namespaces.SIZE_LIMIT));
-    }
+    <V> NodeState<V> nodeState(String prefix, Codec<V> codec);
 
     /** Returns the last-writer-wins map with this name. */
-    public <V> LwwMap<V> lwwMap(String name, Codec<V> codec) {
-        return new LwwMap<>(replica, name, new CheckedCodec<>(codec, "map", name, failures));
-    }
+    <V> LwwMap<V> lwwMap(String name, Codec<V> codec);
 
     /** Returns the map with this name that keeps concurrent writes as siblings. */
-    public <V> MultiValueMap<V> multiValueMap(String name, Codec<V> codec) {
-        return new MultiValueMap<>(replica, name, new CheckedCodec<>(codec, "map", name, failures));
-    }
+    <V> MultiValueMap<V> multiValueMap(String name, Codec<V> codec);
 
     /** Returns the PN-counter with this name. */
-    public PNCounter counter(String name) {
-        return new PNCounter(replica, name);
-    }
+    PNCounter counter(String name);
 
     /** Returns the observed-remove set with this name. */
-    public <E> ORSet<E> set(String name, Codec<E> codec) {
-        return new ORSet<>(replica, name, new CheckedCodec<>(codec, "set", name, failures));
-    }
+    <E> ORSet<E> set(String name, Codec<E> codec);
 
     /**
      * Sets the quota of each collection with this name. A write that would exceed it fails as {@code LIMIT_EXCEEDED}, with the
@@ -98,20 +68,14 @@ public final class ReplicatedState {
      * @return completes when the quota applies
      * @throws IllegalArgumentException if {@code bytes} is not positive, or no collection can have that name
      */
-    public CompletableFuture<Void> setQuota(String collection, long bytes) {
-        return replica.driver()
-                .command(new StateCommand.SetQuota(collection, bytes))
-                .thenAccept(done -> {});
-    }
+    CompletableFuture<Void> setQuota(String collection, long bytes);
 
     /** Returns the convergence and size of this node's replica. */
-    public ReplicationStatus status() {
-        return new ReplicationStatus(replica);
-    }
+    ReplicationStatus status();
 
     /** Like {@link #flush(Duration)}, with a timeout of 30 s. */
-    public CompletableFuture<Void> flush() {
-        return flush(Waits.DEFAULT_TIMEOUT);
+    default CompletableFuture<Void> flush() {
+        return flush(Duration.ofSeconds(30));
     }
 
     /**
@@ -120,31 +84,5 @@ public final class ReplicatedState {
      * @param timeout after which the future fails with a {@link ClusterTimeoutException} that names this node
      * @return fails with {@link RejectedException} on a disk error, or if the node has no data directory
      */
-    public CompletableFuture<Void> flush(Duration timeout) {
-        long timeoutNanos = Waits.toNanos(timeout);
-        if (store == null)
-            return replica.driver()
-                    .failed(new RejectedException(
-                            RejectionReason.UNSUPPORTED, "cannot flush: " + replica.owner() + " has no dataDirectory"));
-        CompletableFuture<Void> flushed = replica.afterAcceptedWrites(() -> replica.driver()
-                .adopt(store.flush().exceptionally(error -> {
-                    throw flushFailure(error);
-                })));
-        if (flushed.isDone()) return flushed;
-        CompletableFuture<Void> timer = replica.driver().promise();
-        timer.orTimeout(timeoutNanos, TimeUnit.NANOSECONDS).whenComplete((cancelled, timedOut) -> {
-            if (timedOut == null) return;
-            String message = "the disk did not complete a flush within " + timeout.toMillis() + " ms";
-            var failure = new ClusterTimeoutException(message, List.of(replica.owner()));
-            // The caller's stages must not run on the JDK's timer thread.
-            replica.driver().executor().execute(() -> flushed.completeExceptionally(failure));
-        });
-        flushed.whenComplete((result, failure) -> timer.complete(null));
-        return flushed;
-    }
-
-    private RejectedException flushFailure(Throwable error) {
-        RejectionReason reason = replica.driver().closed().isDone() ? RejectionReason.CLOSED : RejectionReason.STORAGE;
-        return new RejectedException(reason, "cannot flush: " + error.getMessage(), error);
-    }
+    CompletableFuture<Void> flush(Duration timeout);
 }

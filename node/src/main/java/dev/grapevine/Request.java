@@ -1,9 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.core.PeerIdentity;
-import dev.grapevine.wire.Headers;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -13,45 +11,24 @@ import java.util.concurrent.CompletableFuture;
  * @param <Q> the type of the request
  * @param <R> the type of the response
  */
-public final class Request<Q, R> {
-    private final IncomingCall call;
-    private final Q value;
-    private final CheckedCodec<R> responses;
-
-    /** @throws DecodingException if the codec rejects the request */
-    Request(IncomingCall call, CheckedCodec<Q> requests, CheckedCodec<R> responses) {
-        this.call = call;
-        this.value = requests.decode(call.payload(), call.key(), call::sender);
-        this.responses = responses;
-    }
-
+public interface Request<Q, R> {
     /** Returns the name of the member that sent the request. */
-    public String sender() {
-        return call.sender();
-    }
+    String sender();
 
     /**
      * Returns what the certificate of the {@link #sender} says. It is empty without TLS, and if another member has relayed the
      * request around a broken link, since that member could have forged it. Base authorization on this, not on the name.
      */
-    public Optional<PeerIdentity> identity() {
-        return Optional.ofNullable(call.identity());
-    }
+    Optional<PeerIdentity> identity();
 
     /** Returns the key passed to {@link RpcMethod#requestOwner}; empty if the request was addressed to this member by name. */
-    public Optional<String> key() {
-        return Optional.ofNullable(call.key());
-    }
+    Optional<String> key();
 
     /** Returns the headers of the request, with those of its trace, as an immutable map. Each call decodes them. */
-    public Map<String, String> headers() {
-        return Headers.decode(call.headers());
-    }
+    Map<String, String> headers();
 
     /** Returns what the sender passed. */
-    public Q value() {
-        return value;
-    }
+    Q value();
 
     /**
      * Sends the response at once. The handler may go on working, or may have returned already. Thread-safe.
@@ -61,12 +38,8 @@ public final class Request<Q, R> {
      *     one was sent, or if it is too large, which also {@linkplain #fail fails} the request
      * @throws IllegalArgumentException if the codec cannot encode it
      */
-    public CompletableFuture<Void> respond(R response) {
-        return call.respond(responses.encode(call.key(), response));
-    }
+    CompletableFuture<Void> respond(R response);
 
     /** Fails the request as if the handler had thrown {@code error}, unless it was responded to. Thread-safe. */
-    public void fail(Throwable error) {
-        call.fail(Objects.requireNonNull(error, "error must not be null"));
-    }
+    void fail(Throwable error);
 }

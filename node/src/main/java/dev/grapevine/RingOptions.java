@@ -3,9 +3,11 @@ package dev.grapevine;
 import dev.grapevine.ring.ArbiterUse;
 import dev.grapevine.ring.LeaseTime;
 import dev.grapevine.ring.RingSettings;
+import dev.grapevine.stack.Arguments;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +51,7 @@ public final class RingOptions {
      */
     public RingOptions withTag(String key, String value) {
         Objects.requireNonNull(value, "tag value must not be null");
-        RingRegistry.validateTags(Map.of(key, value));
+        Arguments.tags(Map.of(key, value));
         return new RingOptions(
                 new RingSettings(settings.expected(), key, value, settings.leaseTime(), settings.arbiter()));
     }
@@ -97,8 +99,21 @@ public final class RingOptions {
         return settings.expected() == 0 ? OptionalInt.empty() : OptionalInt.of(settings.expected());
     }
 
-    RingSettings settings() {
-        return settings;
+    /** Returns the tag that the node takes part with; empty if it always does. */
+    public Optional<Map.Entry<String, String>> tag() {
+        return settings.tagKey().isEmpty()
+                ? Optional.empty()
+                : Optional.of(Map.entry(settings.tagKey(), settings.tagValue()));
+    }
+
+    /** Returns how long the leases of an exclusive ring last. */
+    public Duration leaseTime() {
+        return Duration.ofMillis(settings.leaseTime().millis());
+    }
+
+    /** Returns whether the ring stops without its arbiter; see {@link #withArbiterRequired}. */
+    public boolean isArbiterRequired() {
+        return settings.arbiter() == ArbiterUse.ALWAYS;
     }
 
     @Override
@@ -119,7 +134,7 @@ public final class RingOptions {
                         ? ""
                         : ".withLeaseTime(Duration.ofMillis("
                                 + settings.leaseTime().millis() + "))")
-                + (settings.arbiter() == ArbiterUse.ALWAYS ? ".withArbiterRequired()" : "")
+                + (isArbiterRequired() ? ".withArbiterRequired()" : "")
                 + (settings.tagKey().isEmpty()
                         ? ""
                         : ".withTag(\"" + settings.tagKey() + "\", \"" + settings.tagValue() + "\")");

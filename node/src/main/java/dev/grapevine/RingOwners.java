@@ -3,6 +3,8 @@ package dev.grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.ring.RingMembers;
+import dev.grapevine.ring.Slots;
+import dev.grapevine.stack.Arguments;
 import java.util.List;
 import java.util.Optional;
 
@@ -24,7 +26,7 @@ public final class RingOwners {
 
     /** Returns the owners among the live members that take part in the ring with this name. */
     public static RingOwners of(String ring, List<Member> members) {
-        Ring.checkName(ring);
+        Arguments.ringName(ring);
         long ringId = RingMembers.idOf(ring);
         return new RingOwners(ringId, RingMembers.of(ringId, members).owners(OwnerTable.EMPTY));
     }
@@ -34,7 +36,7 @@ public final class RingOwners {
      * removed}. Use it to place data on disks, which should not move for a restart or a partition.
      */
     public static RingOwners includingFailed(String ring, List<Member> members) {
-        Ring.checkName(ring);
+        Arguments.ringName(ring);
         long ringId = RingMembers.idOf(ring);
         return new RingOwners(ringId, RingMembers.ownersIncludingFailed(ringId, members));
     }
@@ -46,11 +48,11 @@ public final class RingOwners {
      */
     public List<String> owners(String key, int count) {
         if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
-        return table.owners(Ring.slotOf(key, ringId), count);
+        return table.owners(Slots.of(Arguments.ringKey(key), ringId), count);
     }
 
     /** Returns the name of the member that owns a key, or is about to; empty if the ring has no members. */
     public Optional<String> owner(String key) {
-        return table.owner(Ring.slotOf(key, ringId));
+        return table.owner(Slots.of(Arguments.ringKey(key), ringId));
     }
 }

@@ -36,13 +36,18 @@ public final class RpcException extends GrapevineException {
 
     private final Reason reason;
 
-    RpcException(String member, String handler, Reason reason, String detail) {
+    /**
+     * Creates the exception for a request to a member.
+     *
+     * @param detail for people; may be empty
+     */
+    public RpcException(String member, String handler, Reason reason, String detail) {
         super(member + " " + reason.description + ": " + handler + (detail.isEmpty() ? "" : ": " + detail));
         this.reason = reason;
     }
 
-    /** For a key without an owner. */
-    RpcException(String key, String cause) {
+    /** Creates the exception for a key without an owner. */
+    public RpcException(String key, String cause) {
         super("key " + key + " has no owner: " + cause);
         this.reason = Reason.NOT_OWNER;
     }

@@ -1,9 +1,12 @@
 package dev.grapevine;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,6 +43,9 @@ public record Service(
         Map<String, Endpoint> taggedAddresses,
         List<Check> checks,
         Optional<Duration> expiry) {
+    /** The limit of {@link #urlEncoded}. */
+    public static final int MAX_ENCODED_CHARS = 131_072;
+
     /** The status of a check. A service has the worst status of its checks. */
     public enum Health {
         /** Clients may use the service. */
@@ -253,8 +259,51 @@ public record Service(
         return number == 0 ? OptionalInt.empty() : port;
     }
 
-    /** Returns the metadata sorted by key. */
-    Map<String, String> sortedMetadata() {
-        return new TreeMap<>(metadata);
+    /**
+     * Returns the form in which members replicate all but the id, such as {@code web?port=8080&tag=v2&meta=zone:a}.
+     * Later releases may add fields.
+     *
+     * @throws IllegalArgumentException if it exceeds {@link #MAX_ENCODED_CHARS}
+     */
+    public String urlEncoded() {
+        StringBuilder text = new StringBuilder(encode(name)).append('?');
+        address.ifPresent(host -> add(text, "address", host));
+        port.ifPresent(number -> add(text, "port", String.valueOf(number)));
+        if (weight != 1) add(text, "weight", String.valueOf(weight));
+        expiry.ifPresent(time -> add(text, "expiry", time.toString()));
+        for (String tag : tags) add(text, "tag", tag);
+        new TreeMap<>(metadata).forEach((key, value) -> add(text, "meta", key, value));
+        if (warningWeight != 1) add(text, "warning-weight", String.valueOf(warningWeight));
+        new TreeMap<>(taggedAddresses)
+                .forEach((tag, at) -> add(
+                        text,
+                        "tagged",
+                        tag,
+                        at.address(),
+                        String.valueOf(at.port().orElse(0))));
+        for (Check check : checks)
+            add(
+                    text,
+                    "check",
+                    check.id(),
+                    check.name(),
+                    check.health().name().toLowerCase(Locale.ROOT),
+                    check.output(),
+                    check.type(),
+                    check.notes());
+        if (text.length() > MAX_ENCODED_CHARS)
+            throw new IllegalArgumentException("registration of service " + name + " is too large: " + text.length()
+                    + " characters, the limit is " + MAX_ENCODED_CHARS);
+        return text.toString();
+    }
+
+    private static void add(StringBuilder text, String field, String... values) {
+        if (text.charAt(text.length() - 1) != '?') text.append('&');
+        text.append(field).append('=');
+        for (int i = 0; i < values.length; i++) text.append(i == 0 ? "" : ":").append(encode(values[i]));
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 }

@@ -1,10 +1,10 @@
 package dev.grapevine;
 
-import dev.grapevine.runtime.TlsCredentials;
 import dev.grapevine.transport.engine.Admission;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * A {@code *} stands for any characters but {@code /}, {@code :} and {@code @}. Case matters only in a URI.
  */
 public final class TlsOptions {
-    final TlsProvider provider;
-    final Admission admission;
-    final @Nullable Path denyFile;
+    private final TlsProvider provider;
+    private final Admission admission;
+    private final @Nullable Path denyFile;
 
     private TlsOptions(TlsProvider provider, Admission admission, @Nullable Path denyFile) {
         this.provider = provider;
@@ -40,14 +40,14 @@ public final class TlsOptions {
 
     /** Returns a copy with more patterns on the allowlist. Unless that is empty, a peer must match one. */
     public TlsOptions allow(String... patterns) {
-        List<String> all = Stream.concat(admission.allow().stream(), checked(List.of(patterns)).stream())
+        List<String> all = Stream.concat(admission.allow().stream(), Admission.checked(List.of(patterns)).stream())
                 .toList();
         return new TlsOptions(provider, new Admission(all, admission.deny(), admission.nameRule()), denyFile);
     }
 
     /** Returns a copy with more patterns on the denylist. A peer must match none. */
     public TlsOptions deny(String... patterns) {
-        return new TlsOptions(provider, admission.denying(checked(List.of(patterns))), denyFile);
+        return new TlsOptions(provider, admission.denying(Admission.checked(List.of(patterns))), denyFile);
     }
 
     /**
@@ -70,13 +70,28 @@ public final class TlsOptions {
         return new TlsOptions(provider, new Admission(admission.allow(), admission.deny(), pattern), denyFile);
     }
 
-    /** A pattern that can never match would silently deny nobody. */
-    static List<String> checked(List<String> patterns) {
-        for (String pattern : patterns)
-            if (!pattern.matches("(?i)(?!(DNS|URI|IP|email):|CN=)[\\p{Graph}&&[^,{}\"]]+"))
-                throw new IllegalArgumentException(
-                        "\"" + pattern
-                                + "\" is not a subject alternative name like orders-1.example.org or spiffe://example.org/orders");
-        return patterns.stream().map(TlsCredentials::canonicalName).toList();
+    /** Returns the source of the certificate and the trusted CAs. */
+    public TlsProvider provider() {
+        return provider;
+    }
+
+    /** Returns the patterns of the allowlist. */
+    public List<String> allowlist() {
+        return admission.allow();
+    }
+
+    /** Returns the patterns of the denylist, without those in its file. */
+    public List<String> denylist() {
+        return admission.deny();
+    }
+
+    /** Returns the file in which the denylist continues, if there is one. */
+    public Optional<Path> denyFile() {
+        return Optional.ofNullable(denyFile);
+    }
+
+    /** Returns the pattern that ties a member's name to its certificate, if there is one. */
+    public Optional<String> memberName() {
+        return Optional.of(admission.nameRule()).filter(rule -> !rule.isEmpty());
     }
 }

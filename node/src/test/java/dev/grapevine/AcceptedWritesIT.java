@@ -3,8 +3,7 @@ package dev.grapevine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.runtime.Driver;
-import java.lang.reflect.Field;
+import dev.grapevine.runtime.ExtensionHost;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,9 +44,8 @@ class AcceptedWritesIT {
     }
 
     private static <T> T whileLoopIsBlocked(Grapevine node, Supplier<T> action) throws ReflectiveOperationException {
-        Field driver = Grapevine.class.getDeclaredField("driver");
-        driver.setAccessible(true);
-        return ((Driver) driver.get(node))
+        return ExtensionHost.of(node)
+                .driver()
                 .read(() -> CompletableFuture.supplyAsync(action, task -> new Thread(task).start())
                         .orTimeout(20, TimeUnit.SECONDS)
                         .join());

@@ -13,17 +13,17 @@ import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 
 /** Helpers for tests with nodes on real sockets. */
-final class Clusters {
+public final class Clusters {
     /** A generous timeout: only failing tests wait that long. */
-    static final Duration TIMEOUT = Duration.ofSeconds(20);
+    public static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private Clusters() {}
 
-    static Grapevine.Builder local(String name) {
+    public static Grapevine.Builder local(String name) {
         return Grapevine.builder(name).profile(Profile.LOCAL);
     }
 
-    static String seed(Grapevine node) {
+    public static String seed(Grapevine node) {
         return node.address().toString();
     }
 

@@ -15,6 +15,8 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.node.seeds.SeedParser;
+import dev.grapevine.node.storage.NodeStore;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.stack.NodeEvent;

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.core.Convergence;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Profile;
-import dev.grapevine.runtime.Driver;
+import dev.grapevine.node.state.Replica;
+import dev.grapevine.node.state.WriteBuffer;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import java.lang.reflect.Field;
@@ -65,13 +67,11 @@ class ReplicatedStateIT {
     @Test
     void writesOfOneBatchKeepTheirOrderAndNeitherFailNorBlockEachOther() throws Exception {
         LwwMap<String> map = a.state().lwwMap("x", Codec.STRING);
-        Field driver = Grapevine.class.getDeclaredField("driver");
-        driver.setAccessible(true);
-        Field replica = ReplicatedState.class.getDeclaredField("replica");
+        Field replica = a.state().getClass().getDeclaredField("replica");
         replica.setAccessible(true);
         WriteBuffer writes = ((Replica) replica.get(a.state())).writes(); // behind the check of the arguments
         // On the event loop, so that it cannot take the batch in between.
-        List<CompletableFuture<?>> results = ((Driver) driver.get(a)).read(() -> {
+        List<CompletableFuture<?>> results = ExtensionHost.of(a).driver().read(() -> {
             CompletableFuture<WriteResult> first = map.put("k", "1");
             CompletableFuture<WriteResult> invalid =
                     writes.add(StateKey.shared("cc", ""), new StateCommand.Increment("c", Long.MIN_VALUE));
@@ -109,8 +109,6 @@ class ReplicatedStateIT {
                         state.counter("x").add(3),
                         state.nodeState(Codec.STRING).put("k", "n"))
                 .join();
-        Field driver = Grapevine.class.getDeclaredField("driver");
-        driver.setAccessible(true);
         Runnable reads = () -> {
             assertThat(state.lwwMap("x", Codec.STRING).get("k")).contains("l");
             assertThat(state.lwwMap("x", Codec.STRING).keys()).containsExactly("k");
@@ -121,7 +119,8 @@ class ReplicatedStateIT {
             assertThat(state.status().size()).isEqualTo(5);
         };
         // The loop is blocked until another thread has done the reads.
-        ((Driver) driver.get(a))
+        ExtensionHost.of(a)
+                .driver()
                 .read(() -> CompletableFuture.runAsync(reads, task -> new Thread(task).start())
                         .orTimeout(10, TimeUnit.SECONDS)
                         .join());

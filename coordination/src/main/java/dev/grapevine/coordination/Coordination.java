@@ -9,6 +9,7 @@ import dev.grapevine.coordination.engine.GroupMachine;
 import dev.grapevine.coordination.engine.LockClient;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.RingCommand;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -61,8 +62,8 @@ public final class Coordination {
             throw new IllegalArgumentException(
                     "group " + name + " needs an exclusive ring: start from RingOptions.exclusive");
         Ring ring = node.ring(GroupView.RING_PREFIX + name, options);
-        return ((GroupExtension)
-                        node.extensions().attach(ring.name(), () -> new Coordination(node, name, ring).asExtension()))
+        return ((GroupExtension) ExtensionHost.of(node)
+                        .attach(ring.name(), () -> new Coordination(node, name, ring).asExtension()))
                 .group();
     }
 

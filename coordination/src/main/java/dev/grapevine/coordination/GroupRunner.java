@@ -10,6 +10,7 @@ import dev.grapevine.coordination.engine.Register;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -52,11 +53,11 @@ final class GroupRunner implements GroupMachine.Output {
         this.node = node;
         this.group = group;
         this.ring = ring;
-        driver = node.extensions().driver();
+        driver = ExtensionHost.of(node).driver();
         rpc = node.rpc().method(ring.name(), FRAMES, FRAMES);
         machine = new GroupMachine(
                 node.name(),
-                node.extensions().heapBytes(),
+                ExtensionHost.of(node).heapBytes(),
                 driver.nowNanos(),
                 new ReplicatedJobStore(node, ring.name(), this::later),
                 this);
@@ -67,7 +68,7 @@ final class GroupRunner implements GroupMachine.Output {
             Frame response = machine.onRequest(request.sender(), request.value());
             effects.addFirst(() -> request.respond(response));
         }));
-        view = node.extensions().watch(ring.name(), () -> driver.executor().execute(this::tick));
+        view = ExtensionHost.of(node).watch(ring.name(), () -> driver.executor().execute(this::tick));
         driver.closed().thenRunAsync(this::tick, driver.executor());
         tick();
     }

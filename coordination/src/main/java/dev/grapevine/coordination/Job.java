@@ -7,6 +7,7 @@ import dev.grapevine.coordination.engine.JobMachine;
 import dev.grapevine.coordination.engine.JobPolicy;
 import dev.grapevine.coordination.engine.JobRecord;
 import dev.grapevine.coordination.engine.JobTable;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.runtime.Spans;
 import dev.grapevine.tracing.Operation;
 import java.time.Duration;
@@ -114,7 +115,7 @@ public final class Job {
     }
 
     private Task traced(byte[] triggerHeaders) {
-        Spans spans = runner.node.extensions().spans();
+        Spans spans = ExtensionHost.of(runner.node).spans();
         if (!spans.traces(name)) return task;
         return run -> spans.run(
                 Operation.Kind.JOB_RUN,

@@ -4,6 +4,7 @@ import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.RejectedException;
 import dev.grapevine.coordination.engine.JobControl;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.tracing.Operation;
 import dev.grapevine.wire.Headers;
 import java.time.Duration;
@@ -88,8 +89,7 @@ public final class Jobs {
      * @return completes when all members know of the request
      */
     public CompletableFuture<Void> trigger(String job) {
-        return runner.node
-                .extensions()
+        return ExtensionHost.of(runner.node)
                 .spans()
                 .send(
                         Operation.Kind.JOB_TRIGGER,

@@ -6,6 +6,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.coordination.engine.JobStore;
 import dev.grapevine.coordination.engine.Register;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -31,7 +32,7 @@ final class ReplicatedJobStore implements JobStore {
 
     @Override
     public boolean isReady() {
-        return node.extensions().hasSynced();
+        return ExtensionHost.of(node).hasSynced();
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.grapevine.management.CoordinationReport;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.Paging;
 import dev.grapevine.management.WriteReport;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
@@ -24,11 +25,12 @@ class JobManagementTest {
 
     private static CoordinationReport.JobInfo shown(Grapevine node) {
         var request = new ManagementRequest.Coordination(CoordinationReport.Part.JOBS, "", "", Paging.FIRST);
-        return node.management("test").ask(request).jobs().getFirst();
+        return ExtensionHost.of(node).management("test").ask(request).jobs().getFirst();
     }
 
     private static WriteReport trigger(Grapevine node, ManagementRequest.Mode mode) {
-        return node.management("test")
+        return ExtensionHost.of(node)
+                .management("test")
                 .ask(new ManagementRequest.ControlJob("", "j", ManagementRequest.JobAction.TRIGGER, mode));
     }
 

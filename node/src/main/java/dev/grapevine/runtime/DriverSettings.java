@@ -1,10 +1,10 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.RejectionReason;
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,30 +31,21 @@ public final class DriverSettings {
     @Nullable
     StreamTls tls;
 
-    private final BiFunction<RejectionReason, String, RuntimeException> rejections;
-
-    private DriverSettings(String name, BiFunction<RejectionReason, String, RuntimeException> rejections) {
+    private DriverSettings(String name) {
         this.name = name;
-        this.rejections = rejections;
     }
 
     /**
      * Returns the default settings.
      *
      * @param name used in thread names and logs
-     * @param rejections creates the exception for a rejected command from its reason and message. It is given because
-     *     the package of {@code RejectedException} depends on this one
      */
-    public static DriverSettings named(String name, BiFunction<RejectionReason, String, RuntimeException> rejections) {
-        return new DriverSettings(name, rejections);
-    }
-
-    RuntimeException rejection(RejectionReason reason, String message) {
-        return rejections.apply(reason, message);
+    public static DriverSettings named(String name) {
+        return new DriverSettings(name);
     }
 
     RuntimeException closed() {
-        return rejection(RejectionReason.CLOSED, name + " is closed");
+        return new RejectedException(RejectionReason.CLOSED, name + " is closed");
     }
 
     /** Returns the machine's name. */

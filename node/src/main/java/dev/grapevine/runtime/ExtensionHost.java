@@ -1,5 +1,7 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.Grapevine;
+import dev.grapevine.management.Management;
 import dev.grapevine.ring.GroupView;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +20,14 @@ public interface ExtensionHost {
         void afterResume();
     }
 
+    static ExtensionHost of(Grapevine node) {
+        return node.unwrap(ExtensionHost.class);
+    }
+
     Driver driver();
+
+    /** Returns what the CLI can ask the node. Writes are logged with {@code caller}. */
+    Management management(String caller);
 
     Spans spans();
 

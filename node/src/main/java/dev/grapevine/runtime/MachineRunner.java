@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
@@ -301,7 +302,7 @@ final class MachineRunner implements LoopHandler {
                 complete(pendingCommands.remove(id), result);
             }
             case Effect.Reject(long id, RejectionReason reason, String message) ->
-                complete(pendingCommands.remove(id), settings.rejection(reason, message));
+                complete(pendingCommands.remove(id), new RejectedException(reason, message));
             case Effect.Resolve(String host, int port) -> loop.resolve(this, host, port);
         }
     }

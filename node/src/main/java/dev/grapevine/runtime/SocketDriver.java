@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.RejectionReason;
@@ -201,7 +202,7 @@ public final class SocketDriver implements Driver {
 
     private RuntimeException rejection() {
         if (!isOpen()) return settings.closed();
-        return settings.rejection(
+        return new RejectedException(
                 RejectionReason.OVERLOADED,
                 settings.name + ": command queue is full (" + settings.maxQueuedCommands + " pending)");
     }

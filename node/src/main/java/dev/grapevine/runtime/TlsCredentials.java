@@ -1,7 +1,7 @@
 package dev.grapevine.runtime;
 
-import dev.grapevine.core.Address;
 import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.transport.engine.Admission;
 import java.nio.ByteBuffer;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
@@ -111,16 +111,10 @@ public record TlsCredentials(
             if (names == null) return List.of();
             return names.stream()
                     .filter(name -> NAME_TYPES.contains(name.getFirst()))
-                    .map(name -> canonicalName((String) name.get(1)))
+                    .map(name -> Admission.canonicalName((String) name.get(1)))
                     .toList();
         } catch (CertificateParsingException e) {
             return List.of();
         }
-    }
-
-    /** Writes an IPv6 address as in RFC 5952, and leaves other subject alternative names as they are. */
-    public static String canonicalName(String name) {
-        Address address = name.contains(":") ? Address.parse("[" + name + "]", 1) : null;
-        return address == null ? name : address.host();
     }
 }

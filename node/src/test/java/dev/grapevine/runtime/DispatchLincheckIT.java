@@ -3,7 +3,6 @@ package dev.grapevine.runtime;
 import static dev.grapevine.runtime.Interleavings.check;
 import static dev.grapevine.runtime.Interleavings.share;
 
-import dev.grapevine.RejectedException;
 import dev.grapevine.core.Event;
 import dev.grapevine.runtime.ScriptedMachine.Numbered;
 import java.time.Duration;
@@ -18,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class DispatchLincheckIT {
     @Test
     void eventDispatcherDeliversEveryEventOnceAndInOrder() {
-        DriverSettings settings = DriverSettings.named("test", RejectedException::new);
+        DriverSettings settings = DriverSettings.named("test");
         Interleavings.explore(threads -> {
             List<Event> delivered = new ArrayList<>();
             var dispatcher = share(new EventDispatcher(null, settings, delivered::add, threads, new CounterArray()));

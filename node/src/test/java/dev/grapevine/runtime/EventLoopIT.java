@@ -54,7 +54,7 @@ class EventLoopIT {
     }
 
     private static DriverSettings settings() {
-        return DriverSettings.named("toy", RejectedException::new);
+        return DriverSettings.named("toy");
     }
 
     private SocketDriver start(ScriptedMachine machine, DriverSettings settings) throws IOException {

@@ -15,6 +15,7 @@ import dev.grapevine.coordination.JobStatus;
 import dev.grapevine.coordination.Jobs;
 import dev.grapevine.coordination.Schedule;
 import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.state.StorageRecord;
 import dev.grapevine.store.Key;
@@ -77,7 +78,8 @@ class DataDirectoryIT {
             jobs.schedule("job", Schedule.fixedRate(Duration.ofSeconds(20)), run -> {});
             cluster.runFor(Duration.ofMinutes(1));
             cluster.await(jobs.pause("job"));
-            a.management("test")
+            ExtensionHost.of(a)
+                    .management("test")
                     .ask(new ManagementRequest.InstallKey(
                             dev.grapevine.management.Key.of(SECOND_KEY), ManagementRequest.Mode.FORCE));
             map.put("removed", "value");
@@ -147,7 +149,7 @@ class DataDirectoryIT {
             Releases.copy(release.resolve("data"), copy);
             for (Key key : records(copy).keySet()) sampled.add((char) key.bytes()[0]);
         }
-        for (String owner : List.of("dev.grapevine.state.StorageCodec", "dev.grapevine.NodeStore"))
+        for (String owner : List.of("dev.grapevine.state.StorageCodec", "dev.grapevine.node.storage.NodeStore"))
             for (Field field : Formats.load(owner).getDeclaredFields()) {
                 if (field.getType() != byte.class && field.getType() != Key.class) continue;
                 if (field.getName().equals("SUSPENSION")) continue; // only the process that wrote it reads it

@@ -35,7 +35,8 @@ final class Formats {
             new JobRecord("", 0, 0, 0, List.of(), List.of()),
             "job-control",
             new JobControl(false, 0, 0, new byte[0])));
-    static final List<Class<?>> REQUESTS = List.of(ManagementRequest.class, load("dev.grapevine.PeerRequest"));
+    static final List<Class<?>> REQUESTS =
+            List.of(ManagementRequest.class, load("dev.grapevine.node.management.PeerRequest"));
 
     private static final Envelope ENVELOPE = new Envelope(Releases.CLUSTER, null, ProcessSecret.simulated(1));
     private static final NodeMachine NODE = node();

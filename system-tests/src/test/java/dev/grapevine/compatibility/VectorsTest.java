@@ -81,8 +81,8 @@ class VectorsTest {
                 .taggedAddresses(Map.of("wan", new Service.Endpoint("other", 81)))
                 .expiry(Duration.ofHours(1))
                 .with(new Service.Check("id", "name", Service.Health.WARNING, "output", "ttl", "notes"));
-        Class<?> codec = Formats.load("dev.grapevine.ServiceCodec");
-        Object text = call(codec, "withGeneration", call(codec, "format", service), 4L);
+        Class<?> codec = Formats.load("dev.grapevine.node.services.ServiceCodec");
+        Object text = call(codec, "withGeneration", service.urlEncoded(), 4L);
         assertThat(call(codec, "parse", service.id(), text + "&of-a-later-release=1"))
                 .isEqualTo(service);
         return text;

@@ -2,7 +2,10 @@ package dev.grapevine.system;
 
 import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
@@ -14,12 +17,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitCallTarget;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Subscription;
 import dev.grapevine.cli.Main;
+import dev.grapevine.runtime.ExtensionHost;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Instant;
@@ -89,6 +95,16 @@ class ArchitectureTest {
             .withImportOption(location -> !location.contains("-tests.jar"))
             .importPackages("dev.grapevine");
 
+    private static final String API = "dev.grapevine";
+    private static final String WIRING = "dev.grapevine.node";
+
+    /** {@link Grapevine#builder} creates the wiring's builder. No other arrow leads from the API to an implementation. */
+    private static final DescribedPredicate<Dependency> THE_BUILDER_CALL = describe(
+            "Grapevine.builder",
+            arrow -> arrow.getDescription()
+                    .startsWith("Method <dev.grapevine.Grapevine.builder(java.lang.String)> calls constructor <"
+                            + WIRING + ".NodeBuilder."));
+
     @Test
     void everyModuleIsChecked() {
         assertThat(ALL.stream().map(ArchitectureTest::moduleOf).distinct().sorted())
@@ -102,6 +118,9 @@ class ArchitectureTest {
                 .arePublic()
                 .and()
                 .haveRawReturnType(Subscription.class)
+                .and()
+                .areDeclaredInClassesThat()
+                .resideOutsideOfPackage(WIRING + "..") // public there only for the other features
                 .should()
                 .haveNameMatching("on[A-Z].*|every")
                 .check(ALL);
@@ -173,6 +192,58 @@ class ArchitectureTest {
                 .beFreeOfCycles()
                 // Main registers every command, and the commands end with its exit codes.
                 .ignoreDependency(describe("Main", from -> from.isEquivalentTo(Main.class)), alwaysTrue())
+                // The one arrow that theApiReachesAnImplementationOnlyThroughTheBuilder allows.
+                .ignoreDependency(equivalentTo(Grapevine.class), resideInAPackage(WIRING))
+                .check(ALL);
+    }
+
+    @Test
+    void theApiPackageHasOnlyPublicTypes() {
+        classes()
+                .that()
+                .resideInAPackage(API)
+                .and()
+                .areTopLevelClasses()
+                .and()
+                .doNotHaveSimpleName("package-info")
+                .should()
+                .bePublic()
+                .check(ALL);
+    }
+
+    @Test
+    void theApiReachesAnImplementationOnlyThroughTheBuilder() {
+        DescribedPredicate<JavaClass> isApi = resideInAnyPackage(API, API + ".tracing");
+        assertThat(ALL.that(isApi).stream()
+                        .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                        .filter(arrow -> areIn("node")
+                                .and(not(isApi))
+                                .or(resideInAPackage(API + ".management"))
+                                .test(arrow.getTargetClass())))
+                .singleElement()
+                .matches(THE_BUILDER_CALL);
+    }
+
+    @Test
+    void noFeatureKnowsTheWholeNode() {
+        noClasses()
+                .that()
+                .resideInAPackage(WIRING + ".*..")
+                .should()
+                .dependOnClassesThat(
+                        belongToAnyOf(Grapevine.class, ExtensionHost.class).or(resideInAPackage(WIRING)))
+                .because("a feature is handed what it needs")
+                .check(ALL);
+    }
+
+    @Test
+    void onlyTheWiringAndOtherFeaturesUseAFeature() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(WIRING + "..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(WIRING + ".*..")
                 .check(ALL);
     }
 

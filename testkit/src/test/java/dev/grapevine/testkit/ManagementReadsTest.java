@@ -28,6 +28,7 @@ import dev.grapevine.management.RingsReport.RingMember;
 import dev.grapevine.management.ServicesReport;
 import dev.grapevine.management.StateReport;
 import dev.grapevine.management.TopicsReport;
+import dev.grapevine.runtime.ExtensionHost;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,7 @@ import java.util.function.Function;
 
 class ManagementReadsTest {
     static <R extends Record> R ask(Grapevine node, ManagementRequest<R> request) {
-        return node.management("a test").ask(request);
+        return ExtensionHost.of(node).management("a test").ask(request);
     }
 
     static Selection select(String collection, String... keys) {

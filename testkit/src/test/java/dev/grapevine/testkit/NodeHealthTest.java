@@ -9,6 +9,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Status;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -209,7 +210,8 @@ class NodeHealthTest {
                         .join();
             pair.runFor(Duration.ofSeconds(10));
             Grapevine lagging = pair.node(0);
-            lagging.every(Duration.ofMillis(30), () -> lagging.extensions().contactMajority(Duration.ofSeconds(1)));
+            lagging.every(
+                    Duration.ofMillis(30), () -> ExtensionHost.of(lagging).contactMajority(Duration.ofSeconds(1)));
             pair.always(
                     "the state lags",
                     Duration.ofSeconds(10),

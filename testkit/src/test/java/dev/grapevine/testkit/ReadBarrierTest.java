@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.runtime.ExtensionHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +19,7 @@ class ReadBarrierTest {
     }
 
     private static String read(SimulatedCluster cluster, int index) {
-        cluster.node(index).extensions().readBarrier(Duration.ofSeconds(3)).join();
+        ExtensionHost.of(cluster.node(index)).readBarrier(Duration.ofSeconds(3)).join();
         return map(cluster, index).get("k").orElse("");
     }
 
@@ -40,7 +41,7 @@ class ReadBarrierTest {
             assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("only 2 of 5 members");
 
         partition.heal();
-        cluster.node(0).extensions().readBarrier(Duration.ofMinutes(1)).join();
+        ExtensionHost.of(cluster.node(0)).readBarrier(Duration.ofMinutes(1)).join();
         assertThat(map(cluster, 0).get("k")).contains("new");
     }
 
@@ -48,11 +49,13 @@ class ReadBarrierTest {
     void membersThatFailOneByOneDoNotCostTheMajorityForWrites(SimulatedCluster cluster) {
         for (int i = 4; i >= 2; i--) {
             cluster.powerOff(i);
-            cluster.node(0).extensions().contactMajority(Duration.ofSeconds(3)).join();
+            ExtensionHost.of(cluster.node(0))
+                    .contactMajority(Duration.ofSeconds(3))
+                    .join();
             cluster.runFor(Duration.ofMinutes(1));
         }
         cluster.powerOff(1);
-        assertThatThrownBy(cluster.node(0).extensions().contactMajority(Duration.ofSeconds(3))::join)
+        assertThatThrownBy(ExtensionHost.of(cluster.node(0)).contactMajority(Duration.ofSeconds(3))::join)
                 .hasMessageContaining("only 1 of 5");
     }
 
@@ -67,10 +70,10 @@ class ReadBarrierTest {
         for (int i = 0; i < 2; i++) cluster.start(i);
         cluster.runFor(Duration.ofMinutes(1));
         assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("since the start");
-        assertThatThrownBy(cluster.node(1).extensions().contactMajority(Duration.ofSeconds(3))::join)
+        assertThatThrownBy(ExtensionHost.of(cluster.node(1)).contactMajority(Duration.ofSeconds(3))::join)
                 .hasMessageContaining("since the start");
         partition.heal();
-        cluster.node(0).extensions().readBarrier(Duration.ofMinutes(2)).join();
+        ExtensionHost.of(cluster.node(0)).readBarrier(Duration.ofMinutes(2)).join();
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
@@ -91,7 +94,7 @@ class ReadBarrierTest {
         cluster.runFor(Duration.ofMinutes(1));
         assertThat(catchThrowable(() -> read(cluster, 0))).isNotNull();
         for (String peer : List.of("node-1", "node-2")) {
-            assertThat(cluster.node(0).extensions().wasPeer(peer)).isTrue();
+            assertThat(ExtensionHost.of(cluster.node(0)).wasPeer(peer)).isTrue();
             cluster.node(0).forceLeave(peer).join();
         }
         assertThat(read(cluster, 0)).isEmpty();

@@ -6,6 +6,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.Paging;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +47,11 @@ class ReplacedMembersTest {
     }
 
     private static List<String> failedAt(Grapevine node) {
-        return node.management("test").ask(new ManagementRequest.Members("failed", Paging.FIRST)).members().stream()
+        return ExtensionHost.of(node)
+                .management("test")
+                .ask(new ManagementRequest.Members("failed", Paging.FIRST))
+                .members()
+                .stream()
                 .map(member -> member.name() + (member.successor().isEmpty() ? "" : " -> " + member.successor()))
                 .toList();
     }
@@ -61,7 +66,8 @@ class ReplacedMembersTest {
 
         for (Grapevine node : cluster.up()) {
             assertThat(failedAt(node)).as(node.name()).containsExactly("orders-c -> orders-d");
-            assertThat(node.management("test")
+            assertThat(ExtensionHost.of(node)
+                            .management("test")
                             .ask(new ManagementRequest.Health(true))
                             .unreachable())
                     .isEmpty();

@@ -10,6 +10,7 @@ import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.RingsReport;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.ExtensionHost;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -60,14 +61,17 @@ final class AgentEndpoints {
                 .filter(Member::isValidName)
                 .flatMap(node::member)
                 .orElse(null);
-        if (member == null && !(Member.isValidName(name) && node.extensions().wasPeer(name)))
+        if (member == null
+                && !(Member.isValidName(name) && ExtensionHost.of(node).wasPeer(name)))
             throw new HttpException(404, "unknown member '" + name + "'");
         if (member != null && member.isLive())
             throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");
         if (member != null && member.status() == Status.LEFT) return Response.EMPTY;
         String caller = "the HTTP client " + request.remoteAddress();
-        for (RingsReport.RingInfo ring :
-                node.management(caller).ask(new ManagementRequest.Rings("", "")).rings())
+        for (RingsReport.RingInfo ring : ExtensionHost.of(node)
+                .management(caller)
+                .ask(new ManagementRequest.Rings("", ""))
+                .rings())
             if (ring.expected() > 0
                     && ring.ownedShare() == 0
                     && ring.members().stream().anyMatch(each -> each.name().equals(name)))

@@ -5,6 +5,7 @@ import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.catalog.Majority;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -71,7 +72,7 @@ final class Consistency {
     }
 
     private void catchUp() throws InterruptedException {
-        await(catalog.node().extensions().readBarrier(Majority.TIMEOUT));
+        await(ExtensionHost.of(catalog.node()).readBarrier(Majority.TIMEOUT));
     }
 
     private static void await(Future<Void> majority) throws InterruptedException {

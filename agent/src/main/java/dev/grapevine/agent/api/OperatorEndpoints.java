@@ -12,6 +12,7 @@ import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.Mode;
 import dev.grapevine.management.WriteReport;
+import dev.grapevine.runtime.ExtensionHost;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.List;
@@ -66,7 +67,8 @@ final class OperatorEndpoints {
 
     Response keyring(Request request) throws IOException {
         control.checkKeyringAccess();
-        Management management = catalog.node().management("the HTTP client " + request.remoteAddress());
+        Management management =
+                ExtensionHost.of(catalog.node()).management("the HTTP client " + request.remoteAddress());
         try {
             if (!request.method().equals("GET")) check(management.ask(step(request)));
             // "consul keyring -list" shows the keys themselves.

@@ -16,6 +16,7 @@ import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.Route;
+import dev.grapevine.runtime.ExtensionHost;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -65,7 +66,8 @@ public final class Routes {
         this.events = new EventEndpoints(catalog, stream);
         this.metrics = new MetricsEndpoint(catalog.node());
         this.grapevine = new GrapevineEndpoints(catalog);
-        this.management = new ManagementEndpoints(catalog.node().management("the dashboard"), authenticated);
+        this.management =
+                new ManagementEndpoints(ExtensionHost.of(catalog.node()).management("the dashboard"), authenticated);
     }
 
     /** Returns all routes, in the order in which they are matched. */

@@ -9,6 +9,7 @@ import dev.grapevine.management.MembersReport;
 import dev.grapevine.management.Paging;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -297,7 +298,9 @@ public final class Catalog implements CatalogView {
     @Override
     public Map<String, MembersReport.MemberInfo> failedMembers() {
         return Paging.all(
-                        page -> node.management("the dashboard").ask(new ManagementRequest.Members("failed", page)),
+                        page -> ExtensionHost.of(node)
+                                .management("the dashboard")
+                                .ask(new ManagementRequest.Members("failed", page)),
                         MembersReport::next)
                 .stream()
                 .flatMap(page -> page.members().stream())

@@ -3,6 +3,7 @@ package dev.grapevine.agent.catalog;
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -65,7 +66,7 @@ public final class Majority {
     }
 
     private long nowNanos() {
-        return node.extensions().driver().nowNanos();
+        return ExtensionHost.of(node).driver().nowNanos();
     }
 
     private Duration age(Contact contact) {
@@ -80,7 +81,7 @@ public final class Majority {
                 || age(known).compareTo(MIN_AGE_PER_MEMBER.multipliedBy(known.liveMembers)) < 0;
         if (!isLost && isRecent && known.liveMembers > 0 && 2 * attempt.liveMembers > known.liveMembers)
             return CompletableFuture.completedFuture(null);
-        return node.extensions().contactMajority(TIMEOUT).whenComplete((done, error) -> {
+        return ExtensionHost.of(node).contactMajority(TIMEOUT).whenComplete((done, error) -> {
             if (error == null) last = attempt;
             lastAttempt = attempt;
             silent = error != null && error.getCause() instanceof ClusterTimeoutException timeout
@@ -103,7 +104,7 @@ public final class Majority {
     /** Tries to get the other members' latest writes, since a delete of all that matches covers only what this agent knows. */
     public void tryCatchUp() {
         if (!isLost)
-            node.extensions()
+            ExtensionHost.of(node)
                     .readBarrier(CATCH_UP_TIMEOUT)
                     .exceptionally(error -> null)
                     .join();

@@ -3,6 +3,7 @@ package dev.grapevine.agent.catalog;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -102,12 +103,12 @@ final class NearestZones {
     /** Times the second of two requests, since the first may wait for address validation or a handshake. */
     private void ping(Member member) {
         node.coordinate(member.name())
-                .thenCompose(first -> node.extensions().driver().delay(PAUSE_NANOS))
+                .thenCompose(first -> ExtensionHost.of(node).driver().delay(PAUSE_NANOS))
                 .thenRun(() -> timeRequest(member));
     }
 
     private void timeRequest(Member member) {
-        Driver clock = node.extensions().driver();
+        Driver clock = ExtensionHost.of(node).driver();
         long sentNanos = clock.nowNanos();
         node.coordinate(member.name()).thenRun(() -> addSample(zoneOf(member), clock.nowNanos() - sentNanos));
     }

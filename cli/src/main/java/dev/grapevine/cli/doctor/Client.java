@@ -1,6 +1,5 @@
 package dev.grapevine.cli.doctor;
 
-import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.PeerIdentity;
@@ -86,7 +85,7 @@ final class Client implements AutoCloseable {
         driver = loop.start(
                 machine,
                 sockets,
-                DriverSettings.named("doctor", RejectedException::new).tls(settings.tls()),
+                DriverSettings.named("doctor").tls(settings.tls()),
                 event -> {},
                 new MachineObserver() {
                     @Override

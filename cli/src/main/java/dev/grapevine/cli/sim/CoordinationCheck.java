@@ -6,6 +6,7 @@ import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.Lease;
 import dev.grapevine.coordination.RateLimit;
 import dev.grapevine.ring.GroupView;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.testkit.podlife.Application;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ final class CoordinationCheck implements Application {
                     .thenRun(lease::release);
         });
         group(node).rateLimiter("logins", LIMIT).tryAcquire("user").thenAccept(decision -> {
-            if (decision.isAllowed()) onAllowed(node.extensions().driver().epochMillis());
+            if (decision.isAllowed()) onAllowed(ExtensionHost.of(node).driver().epochMillis());
         });
     }
 
@@ -106,6 +107,6 @@ final class CoordinationCheck implements Application {
         Lease leader = lastHolds.get("leader");
         if (leader == null || !leader.isHeld()) throw new AssertionError("there is no leader");
         for (JobCheck job : jobs)
-            job.verify(nodes.getFirst().extensions().driver().epochMillis());
+            job.verify(ExtensionHost.of(nodes.getFirst()).driver().epochMillis());
     }
 }

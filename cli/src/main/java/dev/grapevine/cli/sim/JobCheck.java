@@ -5,6 +5,7 @@ import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.JobOptions;
 import dev.grapevine.coordination.JobRun;
 import dev.grapevine.coordination.Schedule;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -44,7 +45,7 @@ final class JobCheck {
                     long scheduledMillis = run.scheduledTime().toEpochMilli();
                     long remainingMillis = scheduledMillis
                             + RUN_MILLIS
-                            - node.extensions().driver().epochMillis();
+                            - ExtensionHost.of(node).driver().epochMillis();
                     if (remainingMillis > 0)
                         node.newFuture()
                                 .completeOnTimeout(true, remainingMillis, TimeUnit.MILLISECONDS)

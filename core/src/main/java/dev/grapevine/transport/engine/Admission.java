@@ -1,5 +1,6 @@
 package dev.grapevine.transport.engine;
 
+import dev.grapevine.core.Address;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -21,6 +22,22 @@ public record Admission(List<String> allow, List<String> deny, String nameRule) 
     public Admission {
         allow = List.copyOf(allow);
         deny = List.copyOf(deny);
+    }
+
+    /** A pattern that can never match would silently deny nobody. */
+    public static List<String> checked(List<String> patterns) {
+        for (String pattern : patterns)
+            if (!pattern.matches("(?i)(?!(DNS|URI|IP|email):|CN=)[\\p{Graph}&&[^,{}\"]]+"))
+                throw new IllegalArgumentException(
+                        "\"" + pattern
+                                + "\" is not a subject alternative name like orders-1.example.org or spiffe://example.org/orders");
+        return patterns.stream().map(Admission::canonicalName).toList();
+    }
+
+    /** Writes an IPv6 address as in RFC 5952, and leaves other subject alternative names as they are. */
+    public static String canonicalName(String name) {
+        Address address = name.contains(":") ? Address.parse("[" + name + "]", 1) : null;
+        return address == null ? name : address.host();
     }
 
     /** Returns a copy that denies these too. */

@@ -7,6 +7,7 @@ import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.Paging;
 import dev.grapevine.management.WhyReport;
 import dev.grapevine.membership.Member;
+import dev.grapevine.runtime.ExtensionHost;
 import java.util.List;
 import java.util.Locale;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
@@ -85,7 +86,7 @@ final class GrapevineEndpoint {
         if (request instanceof ManagementRequest.Entries && !showsEntries)
             throw badRequest("entries are shown only with " + SHOW_ENTRIES + "=true");
         try {
-            return node.management("the actuator").ask(request);
+            return ExtensionHost.of(node).management("the actuator").ask(request);
         } catch (ManagementException e) {
             if (!e.isInvalid()) throw e;
             if (request instanceof ManagementRequest.Why || request instanceof ManagementRequest.Rings) return null;

@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.Coordination;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.Objects;
 import org.slf4j.Logger;
@@ -50,7 +51,7 @@ final class GroupFactory {
     /** A guess that is too low gives a lock two holders, and with one that is too high no job ever runs. */
     private int expectedMembers() {
         if (properties.expectedMembers() != null) return properties.expectedMembers();
-        if (node.extensions().hasArbiter()) return VOTERS_WITH_ARBITER;
+        if (ExtensionHost.of(node).hasArbiter()) return VOTERS_WITH_ARBITER;
         if (!isOnDevelopersMachine())
             throw new InvalidPropertyException(
                     EXPECTED_MEMBERS,
@@ -67,7 +68,7 @@ final class GroupFactory {
     private boolean isOnDevelopersMachine() {
         CloudPlatform platform = CloudPlatform.getActive(environment);
         return node.address().isLoopback()
-                && !node.extensions().hasSeeds()
+                && !ExtensionHost.of(node).hasSeeds()
                 && (platform == null || platform == CloudPlatform.NONE);
     }
 }

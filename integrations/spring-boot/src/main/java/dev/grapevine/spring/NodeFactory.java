@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
+import dev.grapevine.runtime.ExtensionHost;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,7 +53,7 @@ final class NodeFactory {
         context.getBeanProvider(GrapevineCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
         try {
             return withQuotas(builder.start(node -> {
-                if (isIsolated) node.extensions().expectNoPeers();
+                if (isIsolated) ExtensionHost.of(node).expectNoPeers();
             }));
         } catch (IllegalArgumentException e) {
             String mentioned = propertiesIn(String.valueOf(e.getMessage()));

@@ -1,6 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.runtime.ExtensionHost;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
@@ -22,20 +23,20 @@ final class NodeLifecycle implements SmartLifecycle {
     /** The first start comes with the bean's creation, so that other beans can use the node in theirs. */
     @Override
     public void start() {
-        node.extensions().resume();
+        ExtensionHost.of(node).resume();
     }
 
     @Override
     public void stop() {
         if (context.isClosed()) node.close();
-        else node.extensions().suspend();
+        else ExtensionHost.of(node).suspend();
     }
 
     /** A suspended node has yet to leave when the context closes. */
     @Override
     public boolean isRunning() {
         return !node.isClosed()
-                && (context.isClosed() || !node.extensions().driver().isSuspended());
+                && (context.isClosed() || !ExtensionHost.of(node).driver().isSuspended());
     }
 
     /** The isolated node of a cached test context is in nobody's way, and keeps its ephemeral port and its leases. */

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.Coordination;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
@@ -24,7 +25,7 @@ class LeaderInitiatorIT {
             try {
                 first.start();
                 awaitLeader(first, second);
-                node.extensions()
+                ExtensionHost.of(node)
                         .driver()
                         .read(
                                 () -> { // holds up the event loop

@@ -12,6 +12,7 @@ import dev.grapevine.Subscription;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.WhyReport;
 import dev.grapevine.micrometer.GrapevineMetrics;
+import dev.grapevine.runtime.ExtensionHost;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -205,7 +206,8 @@ class StarterIT {
                                     .report(new String[] {"state", "a", "b"}, "mode", null, null, null, null))
                             .asString()
                             .contains("blue");
-                    assertThat(node.management("a test")
+                    assertThat(ExtensionHost.of(node)
+                                    .management("a test")
                                     .ask(new ManagementRequest.SetQuota("a/b", 5_000, ManagementRequest.Mode.IF_SAFE))
                                     .applied())
                             .isTrue();

@@ -7,6 +7,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.micrometer.ObservationTracing;
+import dev.grapevine.runtime.ExtensionHost;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationFilter;
 import io.micrometer.observation.ObservationRegistry;
@@ -91,8 +92,9 @@ class TracingIT {
     }
 
     private static void assertTraces(ApplicationContextRunner application, boolean expected) {
-        application.run(context -> assertThat(
-                        context.getBean(Grapevine.class).extensions().spans().traces("orders"))
+        application.run(context -> assertThat(ExtensionHost.of(context.getBean(Grapevine.class))
+                        .spans()
+                        .traces("orders"))
                 .isEqualTo(expected));
     }
 }

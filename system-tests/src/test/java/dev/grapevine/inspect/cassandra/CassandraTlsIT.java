@@ -2,7 +2,6 @@ package dev.grapevine.inspect.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.RejectedException;
 import dev.grapevine.cassandra.engine.MemberMachine;
 import dev.grapevine.cassandra.engine.MemberSettings;
 import dev.grapevine.core.Address;
@@ -38,7 +37,7 @@ class CassandraTlsIT {
         SocketDriver host = loop.start(
                 member,
                 sockets,
-                DriverSettings.named("member", RejectedException::new).tls(tls == null ? null : tls::createSSLEngine),
+                DriverSettings.named("member").tls(tls == null ? null : tls::createSSLEngine),
                 event -> {});
         return host.address();
     }

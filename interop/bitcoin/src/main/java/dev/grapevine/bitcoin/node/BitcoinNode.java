@@ -1,6 +1,5 @@
 package dev.grapevine.bitcoin.node;
 
-import dev.grapevine.RejectedException;
 import dev.grapevine.Subscription;
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinEvent;
@@ -51,7 +50,7 @@ public final class BitcoinNode implements AutoCloseable {
     private BitcoinNode(EventLoop loop, Sockets sockets, BitcoinSettings settings) {
         this.loop = loop;
         DriverSettings limits = DriverSettings.named(
-                        "bitcoin-" + sockets.address().port(), RejectedException::new)
+                        "bitcoin-" + sockets.address().port())
                 .maxStreams(MAX_CONNECTIONS, MAX_CONNECTIONS)
                 .streamIdle(IDLE_TIMEOUT)
                 .maxBufferedBytes(BUFFERED_BYTES);

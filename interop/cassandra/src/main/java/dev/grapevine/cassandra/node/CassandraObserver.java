@@ -108,7 +108,7 @@ public final class CassandraObserver implements AutoCloseable {
             SocketDriver host = loop.start(
                     machine,
                     sockets,
-                    DriverSettings.named("cassandra-observer", RejectedException::new)
+                    DriverSettings.named("cassandra-observer")
                             .tls(tls == null ? null : tls::createSSLEngine)
                             .maxStreams(2 * MAX_NODES, MAX_NODES)
                             .streamIdle(IDLE_TIMEOUT),

@@ -97,7 +97,7 @@ public final class RedisNode implements AutoCloseable {
         this.loop = loop;
         this.departure = departure;
         this.listeners = new CopyOnWriteArrayList<>(listeners);
-        DriverSettings limits = DriverSettings.named("redis-" + settings.busPort(), RejectedException::new)
+        DriverSettings limits = DriverSettings.named("redis-" + settings.busPort())
                 .tls(tls == null ? null : tls::createSSLEngine)
                 .maxStreams(MAX_STREAMS, MAX_STREAMS)
                 .streamIdle(IDLE_TIMEOUT);

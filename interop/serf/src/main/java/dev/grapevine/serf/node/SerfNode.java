@@ -86,8 +86,7 @@ public final class SerfNode implements AutoCloseable {
         this.startNanos = System.nanoTime();
         this.adapter = new MembershipEventAdapter(name);
         this.listeners.addAll(listeners);
-        DriverSettings limits = DriverSettings.named(name, RejectedException::new)
-                .maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS);
+        DriverSettings limits = DriverSettings.named(name).maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS);
         this.machine = new SerfMachine(settings, random);
         this.host = loop.start(machine, sockets, limits, this::onEvent);
     }

@@ -1,0 +1,570 @@
+package dev.grapevine.node;
+
+import static dev.grapevine.node.logging.OperatorLog.LOG;
+
+import dev.grapevine.Aggregate;
+import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Codec;
+import dev.grapevine.DecodingException;
+import dev.grapevine.Grapevine;
+import dev.grapevine.Keyring;
+import dev.grapevine.LeaveResult;
+import dev.grapevine.NodeHealth;
+import dev.grapevine.Query;
+import dev.grapevine.RejectedException;
+import dev.grapevine.ReplicatedState;
+import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
+import dev.grapevine.Rpc;
+import dev.grapevine.Rumor;
+import dev.grapevine.Subscription;
+import dev.grapevine.Topic;
+import dev.grapevine.TopicOptions;
+import dev.grapevine.coordinates.Coordinate;
+import dev.grapevine.coordinates.engine.CoordinateCommand;
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Command;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.management.Management;
+import dev.grapevine.membership.Evidence;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.node.aggregate.LocalAggregate;
+import dev.grapevine.node.codec.CheckedCodec;
+import dev.grapevine.node.codec.DecodingFailures;
+import dev.grapevine.node.health.FailingOperations;
+import dev.grapevine.node.health.HealthMonitor;
+import dev.grapevine.node.keys.LocalKeyring;
+import dev.grapevine.node.lifecycle.GracefulLeave;
+import dev.grapevine.node.lifecycle.NodeResources;
+import dev.grapevine.node.lifecycle.Suspension;
+import dev.grapevine.node.listeners.Coalescing;
+import dev.grapevine.node.listeners.ListenerRegistry;
+import dev.grapevine.node.logging.EventLogger;
+import dev.grapevine.node.management.InspectionHandler;
+import dev.grapevine.node.management.LocalManagement;
+import dev.grapevine.node.members.MemberList;
+import dev.grapevine.node.metrics.LocalMeters;
+import dev.grapevine.node.query.LocalQuery;
+import dev.grapevine.node.readiness.Readiness;
+import dev.grapevine.node.ring.ArbiterCalls;
+import dev.grapevine.node.ring.RingRegistry;
+import dev.grapevine.node.rpc.LocalRpc;
+import dev.grapevine.node.rumor.Rumors;
+import dev.grapevine.node.seeds.SeedDiscovery;
+import dev.grapevine.node.seeds.SeedParser;
+import dev.grapevine.node.services.LocalServiceRegistry;
+import dev.grapevine.node.state.LocalReplicatedState;
+import dev.grapevine.node.state.Replica;
+import dev.grapevine.node.state.WriteBuffer;
+import dev.grapevine.node.storage.NodeStore;
+import dev.grapevine.node.tasks.BlockingCalls;
+import dev.grapevine.node.tasks.PeriodicTask;
+import dev.grapevine.node.tasks.Waits;
+import dev.grapevine.node.tls.TlsWatcher;
+import dev.grapevine.node.topic.PublishBuffer;
+import dev.grapevine.node.topic.Topics;
+import dev.grapevine.recorder.Recorder;
+import dev.grapevine.ring.RingEvent;
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcProtocol;
+import dev.grapevine.runtime.Binding;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.Spans;
+import dev.grapevine.stack.Arguments;
+import dev.grapevine.stack.NodeEvent.InspectionRequested;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.SyncCommand;
+import dev.grapevine.swim.MemberCommand;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.helpers.NOPLogger;
+
+/** Wires the features of a running node together, and passes each call of the API to one of them. */
+final class LocalNode implements Grapevine {
+    private final String name;
+    private final NodeMachine machine; // read only on the event loop, or after it has stopped
+    private final Driver driver;
+    private final ListenerRegistry listeners;
+    private final NodeResources resources;
+    private final MemberList members;
+    private final LocalMeters meters;
+    private final SeedDiscovery discovery;
+    private final DecodingFailures decodingFailures;
+    private final Replica replica;
+    private final LocalReplicatedState state;
+    private final RingRegistry rings;
+    private final LocalRpc rpc;
+    private final Topics topics;
+    private final Rumors rumors;
+    private final Suspension suspension;
+    private final Extensions extensions;
+    private final GracefulLeave gracefulLeave;
+    private final Readiness readiness;
+    private final HealthMonitor health;
+    private final LocalManagement management;
+    private final AtomicBoolean closing = new AtomicBoolean();
+    private final Object servicesLock = new Object();
+    private @Nullable LocalServiceRegistry services; // created on first use; guarded by servicesLock
+
+    /** @param store null without a data directory; likewise {@code recorder} and {@code tls} without their settings */
+    LocalNode(
+            NodeConfig config,
+            Binding binding,
+            NodeMachine machine,
+            Driver driver,
+            EventRouter router,
+            ListenerRegistry listeners,
+            @Nullable NodeStore store,
+            @Nullable Recorder recorder,
+            @Nullable TlsWatcher tls) {
+        this.name = config.name;
+        this.machine = machine;
+        this.driver = driver;
+        this.listeners = listeners;
+        Logger log = binding.isSimulated() ? NOPLogger.NOP_LOGGER : LOG;
+        BlockingCalls blocking = new BlockingCalls(name, binding.isSimulated());
+        Spans spans = new Spans(name, driver, config.tracing);
+        FailingOperations operations = new FailingOperations(driver::machineNanos);
+        long bufferBytes = machine.settings().protocols().bufferBytes();
+
+        // What most features use.
+        resources = new NodeResources(name, config.seedProviders, config.arbiter, store, recorder);
+        members = new MemberList(name, machine, driver, router::version, router::live);
+        meters = new LocalMeters(driver, machine);
+        decodingFailures = new DecodingFailures(name, driver, listeners, members::all);
+        if (store != null) store.reportTo(meters);
+
+        // The features.
+        discovery = new SeedDiscovery(
+                config.cluster,
+                config.seedProviders,
+                config.coldStartTimeout,
+                config.bind.port() == 0 && !binding.isSimulated(),
+                blocking,
+                machine,
+                driver,
+                members,
+                meters,
+                log);
+        replica = new Replica(
+                name, driver, machine.state(), listeners, new WriteBuffer(driver, machine.state(), meters, operations));
+        state = new LocalReplicatedState(replica, store, decodingFailures);
+        rings = new RingRegistry(
+                name,
+                driver,
+                store,
+                config.arbiter == null
+                        ? null
+                        : new ArbiterCalls(config.arbiter, config.cluster, driver, blocking, meters),
+                operations);
+        rpc = new LocalRpc(driver, members, rings, meters, spans, operations, decodingFailures, bufferBytes);
+        PublishBuffer published =
+                new PublishBuffer(name, driver, router::generation, router.health(), meters, operations, bufferBytes);
+        topics = new Topics(driver, listeners, meters, spans, published, decodingFailures);
+        rumors = new Rumors(driver, listeners, decodingFailures);
+
+        // Suspending and leaving.
+        suspension = new Suspension(name, config.transport.mode(), config.drainTimeout, driver, resources);
+        extensions = new Extensions(
+                config,
+                driver,
+                members,
+                this::management,
+                spans,
+                rings,
+                router.health(),
+                suspension,
+                config.heapBytesIn(binding.heapBytes()));
+        gracefulLeave = new GracefulLeave(
+                name,
+                driver,
+                listeners,
+                () -> extensions
+                        .finish()
+                        .thenCompose(done -> rings.handOff())
+                        .thenRun(published::beforeDrain)
+                        .thenRun(replica.writes()::stopAccepting),
+                config.drainTimeout,
+                () -> store == null ? machine.state().quotas().collectionCount() : 0);
+
+        // What operators see.
+        readiness = new Readiness(members, this::services, rpc, discovery);
+        health = new HealthMonitor(
+                name, config.cluster, driver, router.health(), this::isClosed, readiness::isReady, log);
+        List.of(operations, rings, listeners, discovery, decodingFailures.recent)
+                .forEach(health::add);
+        if (tls != null) health.add(tls);
+        if (store != null) health.add(store);
+        meters.add(new NodeMetrics(health, driver, listeners, tls, decodingFailures));
+        meters.add(samples -> rings.addMetrics(meters.downMembers(), samples));
+        management = new LocalManagement(
+                members,
+                health,
+                this::services,
+                state,
+                machine,
+                replica,
+                rings,
+                published,
+                extensions::all,
+                keyring(),
+                config.keyringFile(),
+                config.allowManagementWrites);
+        InspectionHandler inspections = new InspectionHandler(
+                members, health, this::metrics, driver, management, machine.settings(), config.inspectable);
+
+        // What the machine tells the features.
+        router.reportOutcomesTo(operations);
+        router.onJoinOrFailure(discovery::onJoinOrFailure);
+        router.health().explainNotJoined(discovery::problems);
+        router.setInternalHandler(event -> {
+            if (event instanceof RequestReceived received && received.handler().equals(RpcProtocol.MANAGEMENT_HANDLER))
+                inspections.onPeerRequest(received);
+            else if (event instanceof RequestReceived received)
+                rpc.onRequestReceived(
+                        received.session() == 0
+                                ? received.withIdentity(tls == null ? null : tls.identity())
+                                : received);
+            else if (event instanceof InspectionRequested request) inspections.onRequest(request);
+            else if (event instanceof RingEvent ringEvent) rings.onEvent(ringEvent);
+        });
+        driver.closed()
+                .thenRun(resources::release); // covers every way of stopping, including the end of a shared event loop
+    }
+
+    /** Joins the seeds last, so that the application can register its handlers before peers know the node. */
+    void start(NodeConfig config, @Nullable EventLogger logger, Consumer<? super Grapevine> setup) {
+        if (logger != null) logger.explainAlone(discovery::problems);
+        discovery.expect(config.seeds);
+        readiness.start(health, driver.executor());
+        setup.accept(this);
+        listeners.open(driver);
+        discovery.start();
+        if (config.dataDirectory != null) LocalServiceRegistry.scheduleRestartCleanup(this::services, driver);
+    }
+
+    private Management management(String caller) {
+        return management.as(caller);
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public Address address() {
+        return driver.address();
+    }
+
+    @Override
+    public List<Member> members() {
+        return members.all();
+    }
+
+    @Override
+    public Optional<Member> member(String name) {
+        return members.find(name);
+    }
+
+    @Override
+    public int liveMembers() {
+        return members.live();
+    }
+
+    @Override
+    public void awaitMembers(int count, Duration timeout) {
+        if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
+        if (!waitFor(() -> members.live() >= count, timeout)) {
+            throw new ClusterTimeoutException(
+                    name + " timed out after " + timeout.toMillis() + " ms waiting for "
+                            + count + " live members; it sees " + members.live()
+                            + health().reasons().stream()
+                                    .findFirst()
+                                    .map(reason -> ": " + reason.message())
+                                    .orElse(""),
+                    failedMembers());
+        }
+    }
+
+    private List<String> failedMembers() {
+        return members.failed().stream().map(Member::name).toList();
+    }
+
+    @Override
+    public NodeHealth health() {
+        return health.health();
+    }
+
+    @Override
+    public Subscription onHealthCheck(NodeHealth.Check check) {
+        return health.add(Objects.requireNonNull(check, "check must not be null"));
+    }
+
+    @Override
+    public void awaitMembers(Predicate<? super List<Member>> condition, Duration timeout) {
+        if (!waitFor(() -> condition.test(members()), timeout)) {
+            throw new ClusterTimeoutException(
+                    name + " timed out after " + timeout.toMillis() + " ms waiting for the condition; members: "
+                            + members(),
+                    failedMembers());
+        }
+    }
+
+    private boolean waitFor(BooleanSupplier condition, Duration timeout) {
+        Duration wait = Duration.ofNanos(Waits.toNanos(timeout));
+        Waits.throwIfClosed(driver, "wait for members");
+        try {
+            if (driver.await(condition, wait)) return true;
+            Waits.throwIfClosed(driver, "wait for members");
+            return false;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ClusterTimeoutException(name + " was interrupted while waiting for members", List.of());
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> initialSync(Duration timeout) {
+        long timeoutNanos = Waits.toNanos(timeout);
+        discovery.start(); // otherwise a node that is still starting would wait for seeds that it has not contacted
+        return driver.command(new SyncCommand.Await(timeoutNanos))
+                .thenAccept(result -> Waits.throwIfTimedOut(
+                        result, "the initial sync of " + name + discovery.problemsInParentheses(), timeout));
+    }
+
+    @Override
+    public <T> CompletableFuture<Void> gossip(Codec<T> codec, T value) {
+        return rumors.publish(codec, value);
+    }
+
+    @Override
+    public LocalServiceRegistry services() {
+        synchronized (servicesLock) {
+            if (services == null)
+                services = new LocalServiceRegistry(
+                        members, meters, driver, listeners, state, rpc, health, this::isClosed);
+            return services;
+        }
+    }
+
+    @Override
+    public ReplicatedState state() {
+        return state;
+    }
+
+    @Override
+    public Rpc rpc() {
+        return rpc;
+    }
+
+    @Override
+    public List<Evidence> why(String member) {
+        return members.why(member);
+    }
+
+    @Override
+    public OptionalDouble phi(String member) {
+        Arguments.memberName(member);
+        return driver.read(() -> machine.membership().phi(member));
+    }
+
+    @Override
+    public Subscription onEvent(Consumer<? super Event> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
+        return listeners.add("all events", event -> !(event instanceof ListenerRegistry.InternalEvent), listener);
+    }
+
+    @Override
+    public <T> Subscription onRumor(Codec<T> codec, Consumer<? super Rumor<T>> listener, LongConsumer onLost) {
+        return rumors.onRumor(codec, listener, onLost);
+    }
+
+    @Override
+    public Subscription onMember(Consumer<? super MemberChanged> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
+        return listeners.addCoalescing(Coalescing.MEMBERS, change -> true, listener);
+    }
+
+    @Override
+    public CompletableFuture<Void> join(String... seeds) {
+        List<String> parsed = new ArrayList<>();
+        for (String seed : seeds) parsed.addAll(SeedParser.parse(seed));
+        return execute(new MemberCommand.Join(parsed));
+    }
+
+    @Override
+    public CompletableFuture<Void> setTags(Map<String, String> tags) {
+        return execute(new MemberCommand.SetTags(Arguments.tags(tags)));
+    }
+
+    @Override
+    public CompletableFuture<Void> setAdvertised(Address address) {
+        return execute(new MemberCommand.SetAddress(Objects.requireNonNull(address, "address must not be null")));
+    }
+
+    @Override
+    public Keyring keyring() {
+        return new LocalKeyring(driver, machine);
+    }
+
+    @Override
+    public CompletableFuture<Void> forceLeave(String member) {
+        return members.forceLeave(member);
+    }
+
+    @Override
+    public CompletableFuture<LeaveResult> leave() {
+        return gracefulLeave.start();
+    }
+
+    @Override
+    public Aggregate aggregate(String name) {
+        return new LocalAggregate(name, driver, listeners);
+    }
+
+    @Override
+    public <T> Topic<T> topic(String name, Codec<T> codec, TopicOptions options) {
+        return topics.open(name, codec, options);
+    }
+
+    @Override
+    public <T> Subscription onMessage(String topic, Codec<T> codec, Consumer<? super Topic.Message<T>> listener) {
+        return topics.onMessage(topic, codec, listener);
+    }
+
+    @Override
+    public Subscription onDecodingFailure(Consumer<? super DecodingException> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
+        return decodingFailures.listen(listener);
+    }
+
+    @Override
+    public <Q, R> Query<Q, R> query(String name, Codec<Q> requests, Codec<R> responses) {
+        return new LocalQuery<>(
+                driver,
+                listeners,
+                name,
+                new CheckedCodec<>(requests, "query", name, decodingFailures),
+                new CheckedCodec<>(responses, "query response", name, decodingFailures));
+    }
+
+    @Override
+    public Ring ring(String name, RingOptions options) {
+        Objects.requireNonNull(options, "options must not be null");
+        Arguments.ringName(name);
+        if (machine.membership().hasPartialView())
+            throw new RejectedException(
+                    RejectionReason.UNSUPPORTED, "rings need the full member list and cannot be used with partialView");
+        return rings.open(name, options);
+    }
+
+    @Override
+    public CompletableFuture<Duration> rtt(String from, String to) {
+        return driver.command(new CoordinateCommand.RoundTrip(Arguments.memberName(from), Arguments.memberName(to)))
+                .thenApply(nanos -> Duration.ofNanos((Long) nanos));
+    }
+
+    @Override
+    public CompletableFuture<Coordinate> coordinate(String member) {
+        return driver.command(new CoordinateCommand.Locate(Arguments.memberName(member)))
+                .thenApply(Coordinate.class::cast);
+    }
+
+    @Override
+    public Map<String, Long> metrics() {
+        return NodeMetrics.flatten(meters);
+    }
+
+    @Override
+    public LocalMeters meters() {
+        return meters;
+    }
+
+    @Override
+    public <T> T unwrap(Class<T> type) {
+        if (!type.isInstance(extensions)) throw new IllegalArgumentException("a node has no " + type.getName());
+        return type.cast(extensions);
+    }
+
+    @Override
+    public void publishMBean() {
+        resources.publishMBean(() -> new NodeBean(this));
+    }
+
+    @Override
+    public Subscription every(Duration delay, Runnable task) {
+        return PeriodicTask.start(driver, driver.listenerExecutor(), delay, task);
+    }
+
+    @Override
+    public <T> CompletableFuture<T> newFuture() {
+        return driver.promise();
+    }
+
+    @Override
+    public long startNanos() {
+        return driver.startNanos();
+    }
+
+    @Override
+    public boolean isClosed() {
+        return closing.get() || driver.closed().isDone();
+    }
+
+    private CompletableFuture<Void> execute(Command command) {
+        return driver.command(command).thenAccept(result -> {});
+    }
+
+    @Override
+    public void close() {
+        boolean isFirst = !closing.getAndSet(true);
+        if (rings.waitsForThisThread()) {
+            if (isFirst) driver.executor().execute(this::leaveAndStop);
+            return;
+        }
+        if (isFirst || !driver.closed().isDone()) leaveAndStop();
+        if (isFirst) resources.throwIfCloseFailed();
+    }
+
+    private void leaveAndStop() {
+        if (suspension.resumeToLeave()) gracefulLeave.await();
+        discovery.deregister(); // not before: the leave may need the providers to find a successor
+
+        stop();
+    }
+
+    @Override
+    public void kill() {
+        closing.set(true);
+        stop();
+    }
+
+    private void stop() {
+        replica.writes().stopAccepting();
+        driver.close();
+        resources.release();
+        resources.disconnect();
+        meters.close();
+    }
+
+    @Override
+    public String toString() {
+        return name + "@" + address();
+    }
+}

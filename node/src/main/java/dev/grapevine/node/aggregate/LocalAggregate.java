@@ -1,0 +1,58 @@
+package dev.grapevine.node.aggregate;
+
+import dev.grapevine.Aggregate;
+import dev.grapevine.Subscription;
+import dev.grapevine.aggregate.AggregateCommand;
+import dev.grapevine.aggregate.AggregateCompleted;
+import dev.grapevine.aggregate.Aggregator;
+import dev.grapevine.core.AggregateResult;
+import dev.grapevine.node.listeners.Coalescing;
+import dev.grapevine.node.listeners.ListenerRegistry;
+import dev.grapevine.runtime.Driver;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** Turns the calls of an aggregate into commands. */
+public final class LocalAggregate implements Aggregate {
+    private final String name;
+    private final Driver driver;
+    private final ListenerRegistry listeners;
+
+    public LocalAggregate(String name, Driver driver, ListenerRegistry listeners) {
+        Aggregator.checkName(name);
+        this.name = name;
+        this.driver = driver;
+        this.listeners = listeners;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public CompletableFuture<Void> contribute(double value) {
+        Aggregator.checkValue(value);
+        return driver.command(new AggregateCommand.Contribute(name, value)).thenAccept(result -> {});
+    }
+
+    @Override
+    public CompletableFuture<Void> withdraw() {
+        return driver.command(new AggregateCommand.Withdraw(name)).thenAccept(result -> {});
+    }
+
+    @Override
+    public CompletableFuture<AggregateResult> read() {
+        return driver.command(new AggregateCommand.Read(name), AggregateResult.class::cast);
+    }
+
+    @Override
+    public Subscription onResult(Consumer<? super AggregateResult> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
+        return listeners.addCoalescing(
+                Coalescing.newest(AggregateCompleted.class, completed -> name),
+                completed -> completed.result().name().equals(name),
+                completed -> listener.accept(completed.result()));
+    }
+}

@@ -1,0 +1,5 @@
+/** Cluster-wide statistics. */
+@NullMarked
+package dev.grapevine.node.aggregate;
+
+import org.jspecify.annotations.NullMarked;

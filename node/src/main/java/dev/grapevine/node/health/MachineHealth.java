@@ -1,0 +1,249 @@
+package dev.grapevine.node.health;
+
+import dev.grapevine.NodeHealth;
+import dev.grapevine.NodeHealth.Reason;
+import dev.grapevine.TopicOptions;
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Event;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.RuntimeEvent;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.StalenessTracker;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.swim.Membership;
+import dev.grapevine.topic.TopicEvent;
+import dev.grapevine.transport.PathChanged;
+import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.engine.PeerRefused;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies what a node's health depends on out of its machine, so that other threads can read it without waiting for the
+ * event loop. Staleness is computed from the reader's clock, so it grows while the loop is stuck too.
+ */
+public final class MachineHealth {
+    /**
+     * A loss that is reported this early is a gap in the replay from before the node's start, and no fault: the retention,
+     * 5 s for the join and the sweep, and the 10 s for which the node tries to learn a gap's topic.
+     */
+    private static final long REPLAY_NANOS =
+            TopicOptions.DEFAULT.retention().plusSeconds(5 + 10).toNanos();
+
+    private static final long REFUSAL_NANOS = 60_000_000_000L; // the time within which a report must end
+
+    private record Refused(String message, long untilNanos) {}
+
+    /** A member list without a quorum. It changes with every failure, so only a reader puts it into words. */
+    private static final class Minority {
+        private final int live;
+        private final List<Member> members;
+        private @Nullable Reason reason;
+
+        Minority(int live, List<Member> members) {
+            this.live = live;
+            this.members = members;
+        }
+
+        synchronized Reason reason() {
+            if (reason == null)
+                reason = HealthReasons.noQuorum(
+                        live,
+                        members.stream()
+                                .filter(member -> member.status() == Status.FAILED)
+                                .map(Member::name)
+                                .sorted()
+                                .toList());
+            return reason;
+        }
+    }
+
+    final RecentFaults losses = new RecentFaults();
+
+    private final SequencedMap<Address, Refused> refusals = new LinkedHashMap<>(); // oldest first; event loop only
+    private final NodeMachine machine;
+    private final StalenessTracker staleness;
+    private final long laggingAfterNanos;
+    private final Supplier<@Nullable String> unresolvedName;
+
+    private boolean isSilent; // these three are used only on the event loop
+    private boolean havePathsChanged;
+    private long quorumVersion;
+    private volatile Supplier<String> providerProblems = () -> "";
+    private volatile String refusal = ""; // the last on a connection that this node opened, since it last gained a peer
+    private volatile Member self;
+    private volatile boolean hasSynced;
+    private volatile long currentAsOfNanos;
+    private volatile @Nullable Minority minority;
+    private volatile @Nullable Member conflicting;
+    private volatile @Nullable Reason disconnected;
+    private volatile List<PathStatus> blockedPaths = List.of();
+    private volatile @Nullable Reason refusedPaths;
+
+    /** @param unresolvedName supplies the advertised name while it has no address; thread-safe */
+    public MachineHealth(NodeMachine machine, Supplier<@Nullable String> unresolvedName) {
+        this.self = machine.membership().self();
+        this.machine = machine;
+        this.staleness = machine.staleness();
+        this.laggingAfterNanos = staleness.laggingAfterNanos();
+        this.unresolvedName = unresolvedName;
+    }
+
+    /** Sets the source of what is wrong with the seed providers; it must be thread-safe, and empty if nothing is. */
+    public void explainNotJoined(Supplier<String> providerProblems) {
+        this.providerProblems = providerProblems;
+    }
+
+    public void onEvent(Event event) {
+        switch (event) {
+            case MembershipEvent.Isolated isolated -> isSilent = true;
+            case MembershipEvent.Rejoined rejoined -> isSilent = false;
+            case MembershipEvent.MemberChanged change -> {
+                havePathsChanged |= !blockedPaths.isEmpty() || refusedPaths != null;
+                if (change.member().status() == Status.ALIVE) refusal = "";
+            }
+            case PeerRefused refused when refused.isDialed() -> onRefused(refused.address(), refused.message());
+            case RuntimeEvent.TlsFailed failed when failed.isDialed() -> onRefused(failed.peer(), failed.message());
+            case StateEvent.SetAside dropped -> losses.add(HealthReasons.setAside(dropped));
+            case TopicEvent.Lost lost
+            when machine.nowNanos() > REPLAY_NANOS ->
+                losses.add(HealthReasons.lost(
+                        List.of(lost.topic()),
+                        "messages from " + lost.publisher().origin() + " on topic " + lost.topic()));
+            case TopicEvent.LostOnUnknownTopics lost
+            when machine.nowNanos() > REPLAY_NANOS ->
+                losses.add(HealthReasons.lost(
+                        List.of(), "messages from " + lost.publisher().origin()));
+            case TopicEvent.Missed missed -> losses.add(HealthReasons.lost(List.of(), "any messages of its outage"));
+            case TopicEvent.CutOff cutOff -> losses.add(HealthReasons.cutOff(cutOff.member()));
+            case RuntimeEvent.MachineError(Throwable cause) -> losses.add(HealthReasons.internalError(cause));
+            case PathChanged change -> havePathsChanged = true;
+            default -> {}
+        }
+    }
+
+    private void onRefused(Address peer, String message) {
+        refusal = message;
+        havePathsChanged = true;
+        refusals.putLast(peer, new Refused(message, machine.nowNanos() + REFUSAL_NANOS));
+    }
+
+    /** A path on which the handshake is refused looks blocked, but opening a port would not help. */
+    private void updatePaths() {
+        while (!refusals.isEmpty() && refusals.firstEntry().getValue().untilNanos < machine.nowNanos()) {
+            refusals.pollFirstEntry();
+            havePathsChanged = true;
+        }
+        if (!havePathsChanged) return;
+        havePathsChanged = false;
+        List<PathStatus> blocked = new ArrayList<>();
+        SortedMap<String, String> refusedByMember = new TreeMap<>();
+        for (PathStatus path : machine.degradedPaths()) {
+            Refused last = refusals.get(path.address());
+            if (last == null) blocked.add(path);
+            else refusedByMember.put(path.member(), last.message);
+        }
+        blockedPaths = List.copyOf(blocked);
+        refusedPaths = refusedByMember.isEmpty()
+                ? null
+                : new Reason(
+                        NodeHealth.Kind.CERTIFICATE_INVALID,
+                        List.copyOf(refusedByMember.keySet()),
+                        refusedByMember.firstEntry().getValue());
+    }
+
+    /** Called on the event loop after every input. */
+    @SuppressWarnings("ReferenceEquality") // only saves volatile writes
+    public void afterInput() {
+        Membership membership = machine.membership();
+        Member holder = membership.conflictingMember();
+        Reason reason = holder == null ? disconnected(membership) : null;
+        long asOfNanos = staleness.currentAsOfNanos();
+        if (membership.self() != self) self = membership.self();
+        if (!hasSynced) hasSynced = machine.isReady();
+        updateQuorum(membership);
+        if (holder != conflicting) conflicting = holder;
+        if (reason != disconnected) disconnected = reason;
+        if (asOfNanos != currentAsOfNanos) currentAsOfNanos = asOfNanos;
+        updatePaths();
+    }
+
+    private void updateQuorum(Membership membership) {
+        int live = membership.liveMembers();
+        if (live <= 1 || membership.hasPartialView() || live > membership.failedMembers()) {
+            if (minority != null) minority = null;
+        } else if (quorumVersion != membership.version()) {
+            quorumVersion = membership.version();
+            minority = new Minority(live, membership.members());
+        }
+    }
+
+    private @Nullable Reason disconnected(Membership membership) {
+        String waitReason = membership.coldStartWaitReason();
+        if (!waitReason.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(waitReason);
+        if (membership.isQuarantined()) return HealthReasons.QUARANTINED;
+        if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
+        if (membership.isJoining()) return HealthReasons.NOT_JOINED;
+        return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;
+    }
+
+    /** Returns whether another member has this node's name. Thread-safe. */
+    public boolean hasNameConflict() {
+        return conflicting != null;
+    }
+
+    /** Returns the degraded paths that no refusal explains; the same list until something changes. */
+    public List<PathStatus> blockedPaths() {
+        return blockedPaths;
+    }
+
+    /** Called on the event loop when the node was told to join, which may begin another initial sync. */
+    public void onJoin() {
+        hasSynced = machine.isReady();
+    }
+
+    Address address() {
+        return self.address();
+    }
+
+    /** Returns whether the node has finished its initial sync, or has assumed a cold start. */
+    public boolean hasSynced() {
+        return hasSynced;
+    }
+
+    long stalenessNanos(long nowNanos) {
+        return Math.max(0, nowNanos - currentAsOfNanos);
+    }
+
+    /** Returns what is wrong with membership, the network and state at the machine's time {@code nowNanos}. Thread-safe. */
+    List<Reason> reasons(long nowNanos) {
+        if (self.status() == Status.LEFT) return List.of(HealthReasons.LEFT);
+        long stalenessNanos = stalenessNanos(nowNanos);
+        List<Reason> reasons = new ArrayList<>();
+        Member holder = conflicting;
+        if (holder != null) reasons.add(HealthReasons.nameConflict(holder));
+        Reason reason = disconnected;
+        if (HealthReasons.NOT_JOINED.equals(reason)) reason = HealthReasons.notJoined(providerProblems.get());
+        String refused = refusal;
+        if (reason != null) reasons.add(refused.isEmpty() ? reason : new Reason(reason.kind(), List.of(), refused));
+
+        if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
+        Minority side = minority;
+        if (side != null) reasons.add(side.reason());
+        reasons.addAll(HealthReasons.of(machine.state().quotas()));
+        String name = unresolvedName.get();
+        if (name != null) reasons.add(HealthReasons.unresolved(name));
+        List<PathStatus> paths = blockedPaths;
+        if (!paths.isEmpty()) reasons.addAll(HealthReasons.of(paths));
+        if (refusedPaths instanceof Reason certificate) reasons.add(certificate);
+        return reasons;
+    }
+}

@@ -1,0 +1,54 @@
+package dev.grapevine.node.keys;
+
+import dev.grapevine.Keyring;
+import dev.grapevine.core.Command;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.stack.NodeCommand;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.wire.EncryptionKeys;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Turns the calls of a keyring into commands. */
+public final class LocalKeyring implements Keyring {
+    private final Driver driver;
+
+    private final NodeMachine machine;
+
+    public LocalKeyring(Driver driver, NodeMachine machine) {
+        this.driver = driver;
+        this.machine = machine;
+    }
+
+    @Override
+    public List<byte[]> keys() {
+        return driver.read(() -> Optional.ofNullable(machine.keys()))
+                .map(EncryptionKeys::encoded)
+                .orElse(List.of());
+    }
+
+    @Override
+    public CompletableFuture<Void> install(byte[] key) {
+        return submit(new NodeCommand.InstallKey(copyOf(key)));
+    }
+
+    @Override
+    public CompletableFuture<Void> use(byte[] key) {
+        return submit(new NodeCommand.UseKey(copyOf(key)));
+    }
+
+    @Override
+    public CompletableFuture<Void> remove(byte[] key) {
+        return submit(new NodeCommand.RemoveKey(copyOf(key)));
+    }
+
+    private static byte[] copyOf(byte[] key) {
+        EncryptionKeys.checkLength(key);
+        return key.clone();
+    }
+
+    private CompletableFuture<Void> submit(Command command) {
+        return driver.command(command).thenAccept(result -> {});
+    }
+}

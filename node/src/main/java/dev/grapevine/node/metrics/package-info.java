@@ -1,0 +1,5 @@
+/** Collects the metrics of all features. */
+@NullMarked
+package dev.grapevine.node.metrics;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Scatter-gather queries. */
+@NullMarked
+package dev.grapevine.node.query;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,168 @@
+package dev.grapevine.node.state;
+
+import dev.grapevine.ORSet;
+import dev.grapevine.Subscription;
+import dev.grapevine.WriteResult;
+import dev.grapevine.node.codec.CheckedCodec;
+import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.StateCommand;
+import dev.grapevine.state.StateKey;
+import dev.grapevine.wire.Wire;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A view of one namespace of the {@link Replica}, whose keys are the elements. */
+final class LocalORSet<E> implements ORSet<E> {
+    // An element is stored as a key without a value: text as it is, anything else in Base64 after this prefix.
+    private static final String BINARY = "\1";
+    private static final byte[] NO_VALUE = new byte[0];
+
+    private final Replica replica;
+    private final String namespace;
+    private final Function<String, Optional<byte[]>> reader;
+    private final CheckedCodec<E> codec;
+
+    LocalORSet(Replica replica, String name, CheckedCodec<E> codec) {
+        this.replica = replica;
+        this.namespace = Namespaces.set(name);
+        this.reader = replica.reader("", namespace);
+        this.codec = codec;
+    }
+
+    @Override
+    public boolean contains(E element) {
+        return reader.apply(keyOfElement(element)).isPresent();
+    }
+
+    @Override
+    public Set<E> elements() {
+        Set<E> elements = new LinkedHashSet<>();
+        for (String key : replica.names("", namespace, "")) elementOf(key).ifPresent(elements::add);
+        return elements;
+    }
+
+    @Override
+    public Set<E> asSet() {
+        return Collections.unmodifiableSet(new MapView.LiveSet<E>(() -> List.copyOf(elements())) {
+            @Override
+            @SuppressWarnings("unchecked") // the codec rejects another type
+            public boolean contains(@Nullable Object element) {
+                try {
+                    return element != null && LocalORSet.this.contains((E) element);
+                } catch (IllegalArgumentException e) { // it cannot be an element
+                    return false;
+                }
+            }
+        });
+    }
+
+    @Override
+    public CompletableFuture<WriteResult> add(E element) {
+        return write(keyForStorage(element), NO_VALUE);
+    }
+
+    @Override
+    public CompletableFuture<WriteResult> add(E element, Duration timeToLive) {
+        return replica.write(StateKey.shared(namespace, keyForStorage(element)), NO_VALUE, null, false, timeToLive);
+    }
+
+    @Override
+    public CompletableFuture<WriteResult> addAll(Collection<? extends E> elements) {
+        Map<String, byte[]> entries = new LinkedHashMap<>();
+        for (E element : elements) entries.put(keyForStorage(element), NO_VALUE);
+        return replica.writeAll(entries, key -> StateKey.shared(namespace, key), false);
+    }
+
+    private String keyForStorage(E element) {
+        return isOwnKey(element) ? (String) element : keyOf(codec.encodeForStorage(null, element));
+    }
+
+    @Override
+    public CompletableFuture<WriteResult> remove(E element) {
+        return write(keyOfElement(element), null);
+    }
+
+    @Override
+    public CompletableFuture<WriteResult> clear() {
+        return writeEach(null, 0);
+    }
+
+    @Override
+    public CompletableFuture<WriteResult> expireAfter(Duration timeToLive) {
+        return writeEach(NO_VALUE, Replica.toMillis(timeToLive));
+    }
+
+    private CompletableFuture<WriteResult> writeEach(byte @Nullable [] value, long timeToLiveMillis) {
+        return replica.writeInParts(
+                replica.names("", namespace, ""),
+                key -> new StateCommand.Write(StateKey.shared(namespace, key), value, null, false, timeToLiveMillis));
+    }
+
+    private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {
+        return replica.write(StateKey.shared(namespace, key), value, null, false);
+    }
+
+    @Override
+    public Subscription onChange(Consumer<? super Change<E>> listener) {
+        Objects.requireNonNull(listener, "listener must not be null");
+        return replica.listen(namespace, key -> true, change -> {
+            boolean present = change.after().hasValue();
+            // Concurrent adds change the entry without changing the set.
+            if (present != change.before().hasValue())
+                elementOf(change.key().name()).ifPresent(element -> listener.accept(new Change<>(element, present)));
+        });
+    }
+
+    /** Returns whether encoding the element and making a key of the bytes would only yield the element again. */
+    private boolean isOwnKey(E element) {
+        return codec.isString() && element instanceof String text && isPlain(text) && Wire.isValidUnicode(text);
+    }
+
+    private static boolean isPlain(String text) {
+        return !text.isEmpty() && !text.startsWith(BINARY);
+    }
+
+    private String keyOfElement(E element) {
+        return isOwnKey(element) ? (String) element : keyOf(codec.encode(null, element));
+    }
+
+    private static String keyOf(byte[] bytes) {
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        return isPlain(text) && Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes)
+                ? text
+                : BINARY + Base64.getEncoder().withoutPadding().encodeToString(bytes);
+    }
+
+    @SuppressWarnings("unchecked") // E is String
+    private Optional<E> elementOf(String key) {
+        if (codec.isString() && isPlain(key)) return Optional.of((E) key);
+        return CheckedCodec.skippingFailure(() -> codec.decode(
+                bytesOf(key),
+                key,
+                () -> codec.failures().writerOf(replica.store().get(StateKey.shared(namespace, key)))));
+    }
+
+    private static byte[] bytesOf(String key) {
+        try {
+            if (key.startsWith(BINARY)) return Base64.getDecoder().decode(key.substring(1));
+        } catch (IllegalArgumentException e) {
+            // A peer can send any key, so this is text after all.
+        }
+        return key.getBytes(StandardCharsets.UTF_8);
+    }
+}

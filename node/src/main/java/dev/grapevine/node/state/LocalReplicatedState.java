@@ -1,0 +1,119 @@
+package dev.grapevine.node.state;
+
+import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Codec;
+import dev.grapevine.LwwMap;
+import dev.grapevine.MultiValueMap;
+import dev.grapevine.NodeState;
+import dev.grapevine.ORSet;
+import dev.grapevine.PNCounter;
+import dev.grapevine.RejectedException;
+import dev.grapevine.ReplicatedState;
+import dev.grapevine.ReplicationStatus;
+import dev.grapevine.core.RejectionReason;
+import dev.grapevine.node.codec.CheckedCodec;
+import dev.grapevine.node.codec.DecodingFailures;
+import dev.grapevine.node.storage.NodeStore;
+import dev.grapevine.node.tasks.Waits;
+import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.StateCommand;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Opens the views of the {@link Replica}. */
+public final class LocalReplicatedState implements ReplicatedState {
+    private final Replica replica;
+    private final @Nullable NodeStore store;
+    private final DecodingFailures failures;
+
+    public LocalReplicatedState(Replica replica, @Nullable NodeStore store, DecodingFailures failures) {
+        this.failures = failures;
+        this.replica = replica;
+        this.store = store;
+    }
+
+    @Override
+    public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {
+        return nodeState(
+                prefix,
+                codec,
+                key -> key.startsWith(Namespaces.SERVICE_PREFIX)
+                        || key.equals(Namespaces.NODE_CHECKS)
+                        || key.equals(Namespaces.SIZE_LIMIT));
+    }
+
+    /** Returns a view that includes the reserved keys. */
+    public <V> LocalNodeState<V> unrestrictedNodeState(String prefix, Codec<V> codec) {
+        return nodeState(prefix, codec, key -> false);
+    }
+
+    private <V> LocalNodeState<V> nodeState(String prefix, Codec<V> codec, Predicate<String> isReserved) {
+        return new LocalNodeState<>(
+                replica, prefix, new CheckedCodec<>(codec, "node state", replica.owner(), failures), isReserved);
+    }
+
+    @Override
+    public <V> LwwMap<V> lwwMap(String name, Codec<V> codec) {
+        return new LocalLwwMap<>(replica, name, new CheckedCodec<>(codec, "map", name, failures));
+    }
+
+    @Override
+    public <V> MultiValueMap<V> multiValueMap(String name, Codec<V> codec) {
+        return new LocalMultiValueMap<>(replica, name, new CheckedCodec<>(codec, "map", name, failures));
+    }
+
+    @Override
+    public PNCounter counter(String name) {
+        return new LocalPNCounter(replica, name);
+    }
+
+    @Override
+    public <E> ORSet<E> set(String name, Codec<E> codec) {
+        return new LocalORSet<>(replica, name, new CheckedCodec<>(codec, "set", name, failures));
+    }
+
+    @Override
+    public CompletableFuture<Void> setQuota(String collection, long bytes) {
+        return replica.driver()
+                .command(new StateCommand.SetQuota(collection, bytes))
+                .thenAccept(done -> {});
+    }
+
+    @Override
+    public ReplicationStatus status() {
+        return new LocalReplicationStatus(replica);
+    }
+
+    @Override
+    public CompletableFuture<Void> flush(Duration timeout) {
+        long timeoutNanos = Waits.toNanos(timeout);
+        if (store == null)
+            return replica.driver()
+                    .failed(new RejectedException(
+                            RejectionReason.UNSUPPORTED, "cannot flush: " + replica.owner() + " has no dataDirectory"));
+        CompletableFuture<Void> flushed = replica.afterAcceptedWrites(() -> replica.driver()
+                .adopt(store.flush().exceptionally(error -> {
+                    throw flushFailure(error);
+                })));
+        if (flushed.isDone()) return flushed;
+        CompletableFuture<Void> timer = replica.driver().promise();
+        timer.orTimeout(timeoutNanos, TimeUnit.NANOSECONDS).whenComplete((cancelled, timedOut) -> {
+            if (timedOut == null) return;
+            String message = "the disk did not complete a flush within " + timeout.toMillis() + " ms";
+            var failure = new ClusterTimeoutException(message, List.of(replica.owner()));
+            // The caller's stages must not run on the JDK's timer thread.
+            replica.driver().executor().execute(() -> flushed.completeExceptionally(failure));
+        });
+        flushed.whenComplete((result, failure) -> timer.complete(null));
+        return flushed;
+    }
+
+    private RejectedException flushFailure(Throwable error) {
+        RejectionReason reason = replica.driver().closed().isDone() ? RejectionReason.CLOSED : RejectionReason.STORAGE;
+        return new RejectedException(reason, "cannot flush: " + error.getMessage(), error, null);
+    }
+}

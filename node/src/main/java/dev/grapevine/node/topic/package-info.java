@@ -1,0 +1,5 @@
+/** Pub/sub topics, and the buffer of the messages that are being published. */
+@NullMarked
+package dev.grapevine.node.topic;
+
+import org.jspecify.annotations.NullMarked;
