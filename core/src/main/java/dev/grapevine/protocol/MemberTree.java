@@ -35,13 +35,8 @@ public final class MemberTree implements Recordable {
         long since();
     }
 
-    /**
-     * One member's place.
-     *
-     * @param end the position after its subtree
-     * @param depth 0 at the top, where {@code parent} is empty
-     */
-    public record Node(int position, int end, int depth, String parent, List<String> children) {}
+    /** One member's place. At the top, the depth is 0 and the parent empty. */
+    public record Node(int position, BitSet subtree, int depth, String parent, List<String> children) {}
 
     private final List<? extends Peer> peers;
     private final char[] positions; // by index in peers
@@ -87,13 +82,22 @@ public final class MemberTree implements Recordable {
         return size() <= MAX_FLAT;
     }
 
+    /** Returns the positions of all members. */
+    public BitSet all() {
+        BitSet all = new BitSet();
+        all.set(0, size());
+        return all;
+    }
+
     public Peer peer(int position) {
         return peers.get(indexes[position]);
     }
 
-    /** Returns the position after the subtree of this one. */
-    public int end(int position) {
-        return ends[position];
+    /** Returns the positions of a member and of all below it. */
+    public BitSet subtree(int position) {
+        BitSet subtree = new BitSet();
+        subtree.set(position, ends[position]);
+        return subtree;
     }
 
     /** Returns a member's position; -1 if it is not in the tree. */
@@ -121,7 +125,7 @@ public final class MemberTree implements Recordable {
                 depth++;
             }
         }
-        return new Node(position, ends[position], depth, parent, siblings(position + 1, ends[position]));
+        return new Node(position, subtree(position), depth, parent, siblings(position + 1, ends[position]));
     }
 
     /** Returns the members without a parent. */

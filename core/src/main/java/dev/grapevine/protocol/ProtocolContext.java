@@ -72,6 +72,16 @@ public interface ProtocolContext {
     /** Returns the addresses of up to {@code count} distinct random live peers. */
     List<Address> samplePeers(int count);
 
+    /** Returns the live peers at the {@code length} positions after {@code start} on the ring of name hashes, in that order. */
+    default List<Member> livePeersInArc(long start, long length) {
+        return List.of();
+    }
+
+    /** Returns whether a live member has this address. */
+    default boolean hasLiveMemberAt(Address address) {
+        return false;
+    }
+
     /** Turns a uniformly random peer into one to gossip with: mostly one of this node's zone, and just often enough the same. */
     default Address preferOwnZone(Address peer) {
         return peer;

@@ -27,7 +27,7 @@ import java.util.TreeSet;
  * <p>A claim is granted only if both sides list the same members. Two members that enter at once therefore learn of
  * each other before either owns a key.
  *
- * <p>In a large ring that would be N packets from one member, and N² when all start. There a {@link Convergecast} goes
+ * <p>In a large ring that would be N packets from one member, and N² when all start. There a {@link ClaimBarrier} goes
  * first, and claims follow only if it does not complete.
  */
 final class ClaimOwnership implements OwnershipStrategy {
@@ -58,7 +58,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     private final Map<String, Claim> claims = new TreeMap<>(); // of others, not granted yet
     private final SortedSet<String> untried = new TreeSet<>(); // those of them that may be grantable by now
     private final Map<String, Granted> grants = new HashMap<>(); // for this node's claim; never iterated
-    private final Convergecast convergecast = new Convergecast();
+    private final ClaimBarrier barrier = new ClaimBarrier();
     private final OwnSlots ownSlots = new OwnSlots();
     private RingMembers members = RingMembers.NONE;
     private OwnerTable table = OwnerTable.EMPTY;
@@ -69,7 +69,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     private boolean needsFreshGrants; // it has been out since, and an agreement may be older than that
     private int flaps;
     private long claimId;
-    private long firstClaimNanos; // until when the convergecast has time; 0 before this node is announced
+    private long firstClaimNanos; // until when the barrier has time; 0 before this node is announced
     private long settledNanos;
     private long claimSentNanos;
     private List<String> awaited = List.of(); // as of then
@@ -86,7 +86,7 @@ final class ClaimOwnership implements OwnershipStrategy {
 
     @Override
     public void onMessage(Address from, RingMessage.Body message, RingContext context) {
-        convergecast.onMessage(message, context);
+        barrier.onMessage(message, context);
         if (message instanceof Claim claim && context.node().member(claim.member()) != null) {
             boolean isRetry = claims.put(claim.member(), claim) != null;
             untried.add(claim.member());
@@ -137,19 +137,19 @@ final class ClaimOwnership implements OwnershipStrategy {
         if (needsUpdate || now >= acquireNanos) update(context);
         if (weight > announcedWeight || holdings.isReleased()) announcedWeight = weight;
         if (holdings.isReleased()) grantClaims(context);
-        advanceConvergecast(context);
+        advanceClaimBarrier(context);
         if (now >= nextClaimNanos()) sendClaims(context);
     }
 
-    private void advanceConvergecast(RingContext context) {
-        convergecast.advance(members, holdings.isReleased(), isEstablished, context);
+    private void advanceClaimBarrier(RingContext context) {
+        barrier.advance(members, holdings.isReleased(), isEstablished, context);
         if (isEstablished || !unavailableReason.isEmpty() || !isAnnounced(context)) return;
         hasStarted = true;
-        if (needsFreshGrants || members.live().size() < Convergecast.MIN_MEMBERS) return;
+        if (needsFreshGrants || members.live().size() < ClaimBarrier.MIN_MEMBERS) return;
         if (firstClaimNanos == 0)
             firstClaimNanos = context.nowNanos()
-                    + Convergecast.patienceNanos(context.node().liveMembers());
-        Agreed agreed = convergecast.agreed();
+                    + ClaimBarrier.patienceNanos(context.node().liveMembers());
+        Agreed agreed = barrier.agreed();
         if (agreed == null) return;
         if (agreed.hasEstablished()) settledNanos = 0;
         if (context.nowNanos() < settledNanos) return;

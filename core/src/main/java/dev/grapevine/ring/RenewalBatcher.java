@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.protocol.Convergecast;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.RingMessage.BatchRenew;
 import dev.grapevine.ring.RingMessage.BatchRenewal;
@@ -50,7 +51,7 @@ final class RenewalBatcher {
     private final MemberTree.Node self;
     private final List<Request> waiting = new ArrayList<>();
     private final Map<Integer, Batch> batches = new LinkedHashMap<>(); // by round
-    private long flushNanos = Long.MAX_VALUE;
+    private Convergecast next; // of the waiting requests
     private int nextRound;
 
     /** @param firstRound random, so that a response to an earlier process at this address matches no round */
@@ -58,6 +59,7 @@ final class RenewalBatcher {
         this.configuration = configuration;
         fingerprint = configuration.fingerprint();
         this.self = self;
+        next = new Convergecast(self.subtree(), LINGER_NANOS);
         this.lease = lease;
         nextRound = firstRound;
     }
@@ -83,11 +85,11 @@ final class RenewalBatcher {
     }
 
     void onRequest(Address from, BatchRenew request, RingContext context) {
-        if (waiting.size() == MAX_REQUESTS || batches.size() == MAX_BATCHES) return; // its sender turns to the voters
+        // A request for others was meant for an earlier member at this address. Its sender turns to the voters.
+        if (!request.members().intersects(self.subtree())) return;
+        if (waiting.size() == MAX_REQUESTS || batches.size() == MAX_BATCHES) return; // so does this one's
         waiting.add(new Request(from, request));
-        boolean isComplete = waiting.stream().map(Request::from).distinct().count()
-                > self.children().size();
-        flushNanos = Math.min(flushNanos, context.nowNanos() + (isComplete ? 0 : LINGER_NANOS));
+        next.add(request.members(), context.nowNanos());
     }
 
     /** Returns the batch that this response completes; null if there is none. */
@@ -108,7 +110,7 @@ final class RenewalBatcher {
 
     void advance(RingContext context) {
         long now = context.nowNanos();
-        if (now >= flushNanos) flush(context);
+        if (now >= next.nextDeadlineNanos()) flush(context);
         batches.values().removeIf(batch -> now >= batch.expiryNanos);
         for (Batch batch : batches.values()) {
             if (now < batch.retryNanos) continue;
@@ -120,23 +122,21 @@ final class RenewalBatcher {
     }
 
     private void flush(RingContext context) {
-        BitSet members = new BitSet();
         BitSet released = new BitSet();
         List<Integer> echoes = waiting.getFirst().body.echoes();
         for (Request request : waiting) {
-            members.or(request.body.members());
             released.or(request.body.released());
             echoes = older(echoes, request.body.echoes());
         }
         // After a pause the requests may be those of members that have crashed since, and would delay their failover.
-        long expiryNanos = flushNanos + lease.time().renewNanos();
+        long expiryNanos = next.nextDeadlineNanos() + lease.time().renewNanos();
         Batch batch = new Batch(
                 List.copyOf(waiting),
-                new BatchRenew(configuration.epoch(), fingerprint, nextRound++, members, released, echoes),
+                new BatchRenew(configuration.epoch(), fingerprint, nextRound++, next.reported(), released, echoes),
                 expiryNanos);
         batches.put(batch.merged.round(), batch);
         waiting.clear();
-        flushNanos = Long.MAX_VALUE;
+        next = new Convergecast(self.subtree(), LINGER_NANOS);
         if (self.depth() == 0 || context.nowNanos() >= expiryNanos) return;
         context.send(self.parent(), batch.merged);
         // Each level leaves the one above time to ask the voters, so that only the children of a dead member do.
@@ -156,8 +156,8 @@ final class RenewalBatcher {
     }
 
     long nextDeadlineNanos() {
-        long next = flushNanos;
-        for (Batch batch : batches.values()) next = Math.min(next, batch.retryNanos);
-        return next;
+        long nanos = next.nextDeadlineNanos();
+        for (Batch batch : batches.values()) nanos = Math.min(nanos, batch.retryNanos);
+        return nanos;
     }
 }

@@ -638,6 +638,16 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public List<Member> livePeersInArc(long start, long length) {
+            return membership.livePeersInArc(start, length);
+        }
+
+        @Override
+        public boolean hasLiveMemberAt(Address address) {
+            return membership.memberAt(address) instanceof Member member && member.isLive();
+        }
+
+        @Override
         public Address preferOwnZone(Address peer) {
             return membership.preferOwnZone(peer, protocols.samplingRandom());
         }

@@ -132,7 +132,7 @@ final class ProtocolDispatcher {
                     }
                     case Effect.Broadcast<M>(M message) ->
                         broadcast.dispatch(
-                                new Input.CommandReceived<>(0, new TreeBroadcast.Broadcast(number, message)), node);
+                                new Input.CommandReceived<>(0, new TreeBroadcast.Start(number, message)), node);
                     case Effect.NewGeneration<M>() -> node.newGeneration();
                     case Effect.AnnounceRings<M>(List<OpenRing> open) -> node.announceRings(open);
                     case Effect.Publish<M>(Event event) -> node.publish(event);
@@ -169,7 +169,7 @@ final class ProtocolDispatcher {
     private final Runner<StateMessage, StateCommand> state;
     private final Runner<RingMessage, RingCommand> rings;
     private final Runner<CoordinateMessage, CoordinateCommand> coordinates;
-    private final Runner<TreeBroadcast.Packet, TreeBroadcast.Broadcast> broadcast;
+    private final Runner<TreeBroadcast.Packet, TreeBroadcast.Start> broadcast;
     private final Runner<SyncMessage, SyncCommand> sync;
     private final Runner<StalenessMessage, StalenessTracker.Call> staleness;
     private final @Nullable Runner<?, ?>[] byNumber = new Runner<?, ?>[NUMBER_LIMIT - FIRST_NUMBER];
@@ -227,7 +227,7 @@ final class ProtocolDispatcher {
                 "broadcast",
                 TreeBroadcast.NUMBER,
                 TreeBroadcast.Packet.class,
-                TreeBroadcast.Broadcast.class,
+                TreeBroadcast.Start.class,
                 body -> TreeBroadcast.Packet.decode(body, this::decodeBroadcast),
                 new TreeBroadcast(
                         2 * stateSettings.gossipBytesPerSecond(), // a parent sends several copies

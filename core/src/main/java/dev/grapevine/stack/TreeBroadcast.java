@@ -2,10 +2,10 @@ package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.protocol.MemberSnapshot;
+import dev.grapevine.protocol.Broadcast;
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
-import dev.grapevine.protocol.SortedList;
 import dev.grapevine.protocol.SpanningTree;
 import dev.grapevine.protocol.Subtree;
 import dev.grapevine.wire.Encodable;
@@ -14,7 +14,6 @@ import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,14 +21,14 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Broadcasts small messages of other protocols to all members; see {@link Protocol.Effect.Broadcast}. They travel down a
- * {@link SpanningTree} over a ring of address hashes, and each tells its receiver which {@link Subtree} to cover. Only the hop into
+ * Broadcasts small messages of other protocols to all members; see {@link Protocol.Effect.Broadcast}. They travel as a
+ * {@link Broadcast}. Only the hop into
  * another zone is acked, and repeated through another gateway, so a message may be lost or arrive twice.
  *
  * <p>In a plaintext cluster anyone can forge a broadcast, which costs one packet per member. So a plaintext node
  * forwards only for known members, and every node rate-limits forwarding.
  */
-final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcast.Broadcast> {
+final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcast.Start> {
     static final int NUMBER = 46;
 
     private static final int MAX_ATTEMPTS = 3;
@@ -38,7 +37,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
     private static final int FOR_GATEWAY = 0x80; // added to the protocol number
 
     /** Broadcasts a message of the protocol {@code number}. Never completes. */
-    record Broadcast(int number, Encodable message) {}
+    record Start(int number, Encodable message) {}
 
     sealed interface Packet extends Encodable {
         /** Decodes what {@link #visitFields} writes; {@code decoder} decodes the inner message. */
@@ -111,13 +110,8 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
 
     private final GatewayAcks acks = new GatewayAcks();
     private final Map<Address, List<Packet>> outbox = new LinkedHashMap<>(); // messages to one peer share packets
-    private final SortedList<Member> ring =
-            new SortedList<>(Comparator.comparingLong((Member member) -> position(member.address()))
-                    .thenComparing(Member::name));
-
     private long gatewayTimeouts; // each makes this node choose other gateways
 
-    private MemberSnapshot snapshot = MemberSnapshot.EMPTY; // whose live peers are on the ring
     private final long bytesPerSecond;
     private final boolean plaintext;
     private long flushAtNanos = Long.MAX_VALUE;
@@ -136,13 +130,10 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
     }
 
     @Override
-    public void handle(Input<Packet, Broadcast> input, ProtocolContext context, List<Effect<Packet>> effects) {
+    public void handle(Input<Packet, Start> input, ProtocolContext context, List<Effect<Packet>> effects) {
         switch (input) {
-            case Input.CommandReceived(long id, Broadcast(int number, Encodable message)) -> {
-                updateRing(context);
-
+            case Input.CommandReceived(long id, Start(int number, Encodable message)) ->
                 forward(new Message(context.self().address(), Subtree.WHOLE, 0, number, message), context);
-            }
             case Input.Received(Address from, Message message) -> onMessage(from, message, context);
             case Input.Received(Address from, Ack(int id)) -> acks.onAck(id, context.nowNanos());
             case Input.RttMeasured(Member member, long nanos) -> acks.onRoundTrip(member, nanos);
@@ -169,60 +160,23 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
             windowStartNanos = context.nowNanos();
             forwardedBytes = 0;
         }
-        updateRing(context);
         // In an encrypted cluster, a member may also send from behind a NAT whose address is in no member list.
-        if (forwardedBytes >= bytesPerSecond || plaintext && !isLivePeer(from)) return;
+        if (forwardedBytes >= bytesPerSecond || plaintext && !context.hasLiveMemberAt(from)) return;
         if (message.id() != 0) send(from, new Ack(message.id()), context);
         forwardedBytes += (long) forward(message, context) * message.sizeBytes();
     }
 
-    private static long position(Address address) {
-        return Hash.mix(address.high() ^ Hash.mix(address.low() << 16 | address.port()));
-    }
-
-    private void updateRing(ProtocolContext context) {
-        // Nobody else covers this node's arc, and the cached snapshot of a newcomer may still be without any peer.
-        MemberSnapshot latest = context.freshSnapshot();
-        if (latest == snapshot) return;
-        String self = context.self().name();
-        for (MemberSnapshot.Change change : latest.changesSince(snapshot)) {
-            Member before = change.before();
-            Member after = change.after();
-            if (before != null && before.isLive() && !before.name().equals(self)) ring.remove(before);
-            if (after != null && after.isLive() && !after.name().equals(self)) ring.add(after);
-        }
-        snapshot = latest;
-    }
-
-    private boolean isLivePeer(Address address) {
-        int index = indexFrom(position(address));
-        return index < ring.asList().size()
-                && ring.asList().get(index).address().equals(address);
-    }
-
-    private int indexFrom(long position) {
-        return ring.lowerBound(peer -> Long.compare(position(peer.address()), position));
-    }
-
-    private SpanningTree<Member> tree(Message message) {
-        return new SpanningTree<>(member -> member, SpanningTree.FANOUT, position(message.origin()) + gatewayTimeouts);
+    private long salt(Message message) {
+        return Hash.mix(message.origin().hashCode()) + gatewayTimeouts;
     }
 
     /** Sends a message to this node's children, and returns their number. */
     private int forward(Message message, ProtocolContext context) {
         Member self = context.self();
-        long start = position(self.address());
-        Subtree subtree = message.subtree();
-        List<Member> peers = ring.asList();
-        List<Member> below = new ArrayList<>();
-        for (int i = 0, first = indexFrom(start + 1); i < peers.size(); i++) {
-            Member peer = peers.get((first + i) % peers.size());
-            if (Long.compareUnsigned(position(peer.address()) - start - 1, subtree.length()) >= 0) break;
-            if (subtree.includesZoneOf(peer, self)) below.add(peer);
-        }
-        if (below.isEmpty()) return 0;
-        var branches = subtree.divide(tree(message), self, below, peer -> position(peer.address()) - start);
-        for (Subtree.Branch<Member> branch : branches) {
+        long start = MemberHashes.hash(self.name());
+        List<Member> arc = context.livePeersInArc(start, message.subtree().length());
+        var branches = new Broadcast(SpanningTree.FANOUT, salt(message)).branches(self, start, message.subtree(), arc);
+        for (Broadcast.Branch branch : branches) {
             Message part = message.with(branch.subtree(), 0);
             if (!branch.isLeaf() && !branch.child().zone().equals(self.zone()))
                 sendToGateway(branch.child(), part, 1, context);
@@ -240,12 +194,12 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
         if (lost.attempt() == MAX_ATTEMPTS) return;
         gatewayTimeouts++;
         Member silent = lost.gateway();
-        List<Member> others = ring.asList().stream()
+        List<Member> others = context.livePeersInArc(0, Subtree.WHOLE.length()).stream()
                 .filter(peer ->
                         peer.zone().equals(silent.zone()) && !peer.name().equals(silent.name()))
                 .toList();
-        Member gateway =
-                others.isEmpty() ? silent : others.get(tree(lost.message()).gatewayIndex(others));
+        var tree = new SpanningTree<Member>(member -> member, SpanningTree.FANOUT, salt(lost.message()));
+        Member gateway = others.isEmpty() ? silent : others.get(tree.gatewayIndex(others));
         sendToGateway(gateway, lost.message(), lost.attempt() + 1, context);
     }
 

@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.Convergecast;
 import dev.grapevine.protocol.SpanningTree;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns which members have some versions, by a broadcast and a convergecast.
+ * Learns which members have some versions, by a {@link Convergecast}.
  *
  * <p>A <em>watch</em> travels down a {@link SpanningTree}, and the members' acks are aggregated on the way back, so no node handles N messages.
  * A member acks once it has the versions; that stays true while its process runs. The owner retries with a new, random tree
@@ -53,8 +54,7 @@ final class Watches {
     }
 
     /** Another node's watch, for which this node or its subtree has not acked yet. */
-    private record Forwarded(
-            Address parent, StateMessage.Watch request, BitSet missing, BitSet acks, long untilNanos) {}
+    private record Forwarded(Address parent, StateMessage.Watch request, Convergecast acks, long untilNanos) {}
 
     private final ReplicaContext context;
     private final Outbox outbox;
@@ -173,20 +173,17 @@ final class Watches {
             else if (known != null) onAcks(known, bits);
         } else if (watch == null) {
             Forwarded next = new Forwarded(
-                    from,
-                    message,
-                    bits,
-                    known == null ? new BitSet() : known.acks,
-                    context.nowNanos + FORWARDED_TTL_NANOS);
+                    from, message, new Convergecast(bits, intervalNanos / 2), context.nowNanos + FORWARDED_TTL_NANOS);
             forwarded.putLast(message.id(), next);
             if (forwarded.size() > MAX_FORWARDED)
                 timers.cancel(forwarded.pollFirstEntry().getKey());
+            BitSet acks = known == null ? new BitSet() : known.acks.reported();
             if (hasReached(message) && (message.agreement() == 0 || agrees.test(message.agreement())))
-                next.acks.set(context.view.selfIndex());
-            onAcks(next, next.acks);
+                acks.set(context.view.selfIndex());
+            onAcks(next, acks);
             // Within the budget, because a forged packet causes one packet per member.
-            if (!next.missing.isEmpty() && outbox.gossipBudget.available(context.nowNanos) > 0)
-                split(message, next.missing, outbox::send);
+            if (!next.acks.isComplete() && outbox.gossipBudget.available(context.nowNanos) > 0)
+                split(message, next.acks.awaited(), outbox::send);
         }
     }
 
@@ -198,24 +195,19 @@ final class Watches {
         return true;
     }
 
-    /** Replies at once for a whole subtree, and otherwise soon, so that a silent member does not hide the others. */
     private void onAcks(Forwarded watch, BitSet acks) {
         long id = watch.request.id();
-        watch.acks.or(acks);
-        watch.missing.andNot(acks);
-        if (watch.missing.isEmpty()) {
-            forwarded.remove(id);
-            timers.cancel(id);
-            reply(watch);
-        } else if (!acks.isEmpty() && !timers.isSet(id)) timers.set(id, context.nowNanos + intervalNanos / 2);
-    }
-
-    private void reply(Forwarded watch) {
-        outbox.sendBulk(
-                watch.parent,
-                new StateMessage.Watch(
-                        watch.request.id(), watch.request.view(), List.of(), 0, watch.acks.toByteArray(), true, false),
-                false);
+        watch.acks.add(acks, context.nowNanos);
+        if (watch.acks.pollDue(context.nowNanos)) {
+            byte[] bits = watch.acks.reported().toByteArray();
+            outbox.sendBulk(
+                    watch.parent,
+                    new StateMessage.Watch(id, watch.request.view(), List.of(), 0, bits, true, false),
+                    false);
+        }
+        if (watch.acks.isComplete()) forwarded.remove(id);
+        if (watch.acks.nextDeadlineNanos() == Long.MAX_VALUE) timers.cancel(id);
+        else timers.set(id, watch.acks.nextDeadlineNanos());
     }
 
     /** Acks the watches whose versions have arrived. An agreement is costly to check, and waits for a retry. */
@@ -224,8 +216,9 @@ final class Watches {
         BitSet self = new BitSet();
         self.set(context.view.selfIndex());
         for (Forwarded watch : List.copyOf(forwarded.values()))
-            if (watch.missing.intersects(self) && watch.request.agreement() == 0 && hasReached(watch.request))
-                onAcks(watch, self);
+            if (watch.acks.awaited().get(context.view.selfIndex())
+                    && watch.request.agreement() == 0
+                    && hasReached(watch.request)) onAcks(watch, self);
     }
 
     // ---- time and members ----
@@ -239,7 +232,7 @@ final class Watches {
             timers.cancel(forwarded.pollFirstEntry().getKey());
         for (Long id; (id = timers.pollDue(context.nowNanos)) != null; ) {
             Forwarded partial = forwarded.get(id);
-            if (partial != null) reply(partial);
+            if (partial != null) onAcks(partial, new BitSet());
             Watch watch = own.get(id);
             if (watch == null) continue;
             watch.retries++;

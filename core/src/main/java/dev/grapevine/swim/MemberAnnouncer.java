@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.Broadcast;
 import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.protocol.SpanningTree;
 import dev.grapevine.protocol.Subtree;
@@ -13,9 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Broadcasts member announcements down a {@link SpanningTree} over the ring of name hashes.
- * If a packet is lost, the digests in probes trigger
- * anti-entropy.
+ * Announces members in a {@link Broadcast}. If a packet is lost, the digests in probes trigger anti-entropy.
  */
 final class MemberAnnouncer {
 
@@ -85,7 +84,7 @@ final class MemberAnnouncer {
         if (!fresh) return;
         if (members.size() > 1) antiEntropy.startCatchUp();
         // Each side of a healed partition knows its own members best, so it has its own tree.
-        boolean toReturned = kind == Kind.RETURNED && new Announcement(kind, members, true).isFor(context.self.row);
+        boolean toReturned = kind == Kind.RETURNED && new Announcement(kind, members, true).isFor(context.self.member);
         if (announce.from() == announce.to()) return;
         // The range need not begin at this node, which may have taken over the address of the member that was meant.
         long length = announce.to() - announce.from() + 1;
@@ -123,8 +122,7 @@ final class MemberAnnouncer {
             bytes = MessageCodec.sizeBytes(others.get(i));
         }
         sendRows(joiner, others.subList(start, others.size()), to);
-        int row = context.table.row(joiner.name());
-        if (useTcp) sendTo(new Announcement(Kind.JOINED, List.of(joiner), false), row, Subtree.EMPTY);
+        if (useTcp) sendTo(new Announcement(Kind.JOINED, List.of(joiner), false), joiner, Subtree.EMPTY);
     }
 
     private void sendRows(Member joiner, List<Member> others, ReturnAddress to) {
@@ -137,38 +135,30 @@ final class MemberAnnouncer {
     }
 
     private void forward(Announcement announcement, Member top, long start, Subtree subtree, int fanout) {
-        if (subtree.length() == 0) return;
-        MemberTable table = context.table;
-        List<Integer> rows = new ArrayList<>();
-        for (int row : table.rowsInRange(start + 1, start + subtree.length()))
-            if (row != context.self.row
-                    && table.member(row).isLive()
-                    && subtree.includesZoneOf(table.member(row), top)
-                    && announcement.isFor(row)) rows.add(row);
-        rows.sort((a, b) -> Long.compareUnsigned(table.hash(a) - start, table.hash(b) - start));
+        List<Member> arc = context.livePeersInArc(start, subtree.length()).stream()
+                .filter(announcement::isFor)
+                .toList();
         // A seed makes most announcements, so its gateways take turns.
-        SpanningTree<Integer> tree = new SpanningTree<>(table::member, fanout, context.nowNanos);
-        for (Subtree.Branch<Integer> branch : subtree.divide(tree, top, rows, row -> table.hash(row) - start)) {
-            Member child = table.member(branch.child());
+        for (Broadcast.Branch branch : new Broadcast(fanout, context.nowNanos).branches(top, start, subtree, arc)) {
+            Member child = branch.child();
             Subtree below = branch.isLeaf() ? Subtree.EMPTY : branch.subtree();
             // Each of a joiner's seeds announces it, and their trees often reach it through the same member.
             if (child.equals(lastJoiner) && announcement.members.equals(List.of(child)))
                 forward(announcement, child, below, 1);
-            else sendTo(announcement, branch.child(), below);
+            else sendTo(announcement, child, below);
         }
     }
 
-    /** Sends the announcement to the member in {@code row}, which then covers {@code subtree}. */
-    private void sendTo(Announcement announcement, int row, Subtree subtree) {
-        Member child = context.table.member(row);
-        boolean needsTable = announcement.kind == Kind.JOINED && announcement.includes(row);
+    /** Sends the announcement to a child, which then covers {@code subtree}. */
+    private void sendTo(Announcement announcement, Member child, Subtree subtree) {
+        boolean needsTable = announcement.kind == Kind.JOINED && announcement.includes(child);
         // One message, because a joiner needs the whole table before it can forward the announcement.
         List<Member> others = needsTable ? announcement.others() : List.of();
         boolean byStream = packetBytes(announcement.members) + packetBytes(others) > PACKET_BYTES;
         if (byStream) sequence = (sequence + 1) % SEQUENCES;
         int messageSequence = byStream ? FIRST_SEQUENCE + sequence : 0;
-        long from = subtree.length() == 0 ? 0 : context.table.hash(row) + 1;
-        long to = subtree.length() == 0 ? 0 : context.table.hash(row) + subtree.length();
+        long from = subtree.length() == 0 ? 0 : MemberHashes.hash(child.name()) + 1;
+        long to = subtree.length() == 0 ? 0 : MemberHashes.hash(child.name()) + subtree.length();
         Announce message = new Announce(
                 messageSequence, from, to, announcement.kind, announcement.members, others, subtree.zones());
         if (!byStream) {
@@ -217,17 +207,17 @@ final class MemberAnnouncer {
             this.toReturned = toReturned;
         }
 
-        boolean isFor(int row) {
-            return kind != Kind.RETURNED || includes(row) == toReturned;
+        boolean isFor(Member peer) {
+            return kind != Kind.RETURNED || includes(peer) == toReturned;
         }
 
-        private boolean includes(int row) {
+        private boolean includes(Member peer) {
             if (nameHashes.length == 0)
                 nameHashes = members.stream()
                         .mapToLong(member -> MemberHashes.hash(member.name()))
                         .sorted()
                         .toArray();
-            return Arrays.binarySearch(nameHashes, context.table.hash(row)) >= 0;
+            return Arrays.binarySearch(nameHashes, MemberHashes.hash(peer.name())) >= 0;
         }
 
         /** Returns the live members without the announced ones. */
@@ -235,7 +225,8 @@ final class MemberAnnouncer {
             if (others.isEmpty()) {
                 others = new ArrayList<>();
                 for (int i = 0; i < context.table.size(); i++)
-                    if (context.table.member(i).isLive() && !includes(i)) others.add(context.table.member(i));
+                    if (context.table.member(i).isLive() && !includes(context.table.member(i)))
+                        others.add(context.table.member(i));
             }
             return others;
         }

@@ -374,6 +374,11 @@ public final class Membership {
         return context.table.addresses.memberAt(address);
     }
 
+    /** See {@link dev.grapevine.protocol.ProtocolContext#livePeersInArc}. */
+    public List<Member> livePeersInArc(long start, long length) {
+        return context.livePeersInArc(start, length);
+    }
+
     /** Returns the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the member that has or last had this address; 0 if that is not known. */
     public int nameTagAt(Address address) {
         // Neighbors in a partial view come and go, so their former addresses say nothing.

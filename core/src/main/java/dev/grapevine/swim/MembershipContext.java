@@ -8,6 +8,7 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Message.Update;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -144,6 +145,17 @@ final class MembershipContext {
             if (member.isLive() && !member.name().equals(name)) live.add(member);
         }
         return live;
+    }
+
+    /** Returns the live peers at the {@code length} positions after {@code start} on the ring of name hashes, in that order. */
+    List<Member> livePeersInArc(long start, long length) {
+        if (length == 0) return List.of();
+        return Arrays.stream(table.rowsInRange(start + 1, start + length))
+                .filter(row -> row != self.row && table.member(row).isLive())
+                .boxed()
+                .sorted((a, b) -> Long.compareUnsigned(table.hash(a) - start, table.hash(b) - start))
+                .map(table::member)
+                .toList();
     }
 
     /** Runs one gossip round: sends queued updates to random members. */

@@ -16,6 +16,7 @@ import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.wire.Encodable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.PriorityQueue;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -169,6 +171,18 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         }
 
         @Override
+        public List<Member> livePeersInArc(long start, long length) {
+            return inArc(members, start, length).stream()
+                    .filter(member -> member.isLive() && !member.name().equals(self.name()))
+                    .toList();
+        }
+
+        @Override
+        public boolean hasLiveMemberAt(Address address) {
+            return snapshot().livePeers().contains(address);
+        }
+
+        @Override
         public MemberSnapshot snapshot() {
             if (snapshotStale) snapshot = MemberSnapshot.of(members, self.name());
             snapshotStale = false;
@@ -225,6 +239,15 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         this.factory = factory;
         random = (SplittableGenerator)
                 RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
+    }
+
+    /** Returns the members at the {@code length} positions after {@code start} on the ring of name hashes, in that order. */
+    static List<Member> inArc(List<Member> members, long start, long length) {
+        ToLongFunction<Member> distance = member -> MemberHashes.hash(member.name()) - start - 1;
+        return members.stream()
+                .filter(member -> Long.compareUnsigned(distance.applyAsLong(member), length) < 0)
+                .sorted(Comparator.comparing(distance::applyAsLong, Long::compareUnsigned))
+                .toList();
     }
 
     // ---- the network

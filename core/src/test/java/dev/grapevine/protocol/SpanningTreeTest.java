@@ -8,10 +8,8 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,15 +35,11 @@ class SpanningTreeTest {
     }
 
     private void forward(Member top, Subtree subtree, List<Member> all, int depth) {
-        ToLongFunction<Member> distance = member -> MemberHashes.hash(member.name()) - MemberHashes.hash(top.name());
-        List<Member> below = all.stream()
-                .filter(member -> subtree.includesZoneOf(member, top)
-                        && Long.compareUnsigned(distance.applyAsLong(member) - 1, subtree.length()) < 0)
-                .sorted(Comparator.comparing(distance::applyAsLong, Long::compareUnsigned))
-                .toList();
-        var branches = subtree.divide(tree(1), top, below, distance);
+        long start = MemberHashes.hash(top.name());
+        List<Member> arc = ProtocolNet.inArc(all, start, subtree.length());
+        var branches = new Broadcast(SpanningTree.FANOUT, 1).branches(top, start, subtree, arc);
         assertThat(branches).hasSizeLessThanOrEqualTo(2 * SpanningTree.FANOUT);
-        for (Subtree.Branch<Member> branch : branches) {
+        for (Broadcast.Branch branch : branches) {
             edges.add(new Edge(top, branch.child(), depth));
             forward(branch.child(), branch.subtree(), all, depth + 1);
         }

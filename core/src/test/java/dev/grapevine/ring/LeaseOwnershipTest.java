@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.BitSet;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
@@ -265,6 +266,19 @@ class LeaseOwnershipTest {
     void aMemberRenewsInStepWithItsParent() {
         receive(new BatchRenewal(EPOCH, renewInBatch().round(), 0b11, LeaseTime.MAX_MILLIS, List.of(), 7));
         assertThat(ownership.nextDeadlineNanos()).isEqualTo(context.nowNanos + 7_000_000);
+    }
+
+    @Test
+    void requestsFromOutsideTheSubtreeDoNotFillTheBatch() {
+        BatchRenew own = renewInBatch();
+        receive(new BatchRenewal(EPOCH, own.round(), 0b11, LeaseTime.MAX_MILLIS, List.of(), 0));
+        BitSet stranger = new BitSet();
+        stranger.set(100);
+        for (int round = 0; round < 100; round++)
+            receive(new BatchRenew(EPOCH, own.fingerprint(), round, stranger, new BitSet(), List.of()));
+        context.sent.clear();
+
+        assertThat(next(BatchRenew.class).members()).isEqualTo(own.members());
     }
 
     @Test

@@ -26,7 +26,7 @@ class TreeBroadcastTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 9, 50, 300})
     void everyMemberReceivesEachMessageOnceWithinSixHops(int nodes) {
-        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Start, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Packet.decode(body, (number, inner) -> new IntMessage(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
@@ -41,7 +41,7 @@ class TreeBroadcastTest {
                 receivers.add(to);
             }
         });
-        net.submit(nodes / 2, new TreeBroadcast.Broadcast(33, new IntMessage(5)));
+        net.submit(nodes / 2, new TreeBroadcast.Start(33, new IntMessage(5)));
         net.run(6_000_000); // six hops
         assertThat(receivers).hasSize(nodes - 1).doesNotHaveDuplicates().doesNotContain(nodes / 2);
     }
@@ -49,7 +49,7 @@ class TreeBroadcastTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, Long.MIN_VALUE})
     void aForgedRingRangeCausesAtMostOneMessagePerMember(long length) {
-        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Start, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Packet.decode(body, (number, inner) -> new IntMessage(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
@@ -64,7 +64,7 @@ class TreeBroadcastTest {
 
     @Test
     void forwardingOfForgedMessagesIsRateLimited() {
-        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Start, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Packet.decode(body, (number, inner) -> new IntMessage(inner.getInt())),
                 (self, random) -> new TreeBroadcast(2_000, true),
                 Long.getLong("grapevine.seed", 7));
@@ -87,7 +87,7 @@ class TreeBroadcastTest {
      */
     @Test
     void aBroadcastTerminatesWhileMembersDisagreeOnAddresses() {
-        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Start, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Packet.decode(body, (number, inner) -> new IntMessage(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
@@ -101,14 +101,14 @@ class TreeBroadcastTest {
                 assertThat(net.messages()).isLessThan(70 * 50);
             }
         });
-        for (int node = 0; node < 50; node++) net.submit(node, new TreeBroadcast.Broadcast(33, new IntMessage(5)));
+        for (int node = 0; node < 50; node++) net.submit(node, new TreeBroadcast.Start(33, new IntMessage(5)));
         net.run(1_000_000_000L);
         assertThat(net.messages()).isGreaterThan(40 * 50);
     }
 
     @Test
     void whatALaterReleaseAddsReachesEveryMember() {
-        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Packet, TreeBroadcast.Start, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Packet.decode(body, (number, inner) -> SyncMessage.decode(inner)),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 7);
@@ -124,7 +124,7 @@ class TreeBroadcastTest {
         int withNewField = 0x0100_7777;
         int ofNewType = 0x7777_7777;
         for (int message : List.of(withNewField, ofNewType))
-            net.submit(0, new TreeBroadcast.Broadcast(33, new IntMessage(message)));
+            net.submit(0, new TreeBroadcast.Start(33, new IntMessage(message)));
         net.run(1_000_000_000L);
         assertThat(sizes).hasSize(2 * 49).containsOnly(Integer.BYTES);
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.protocol.Convergecast;
 import dev.grapevine.protocol.MemberTree;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -19,9 +20,7 @@ final class EpochBarrier {
     private final Group group;
     private final MemberTree tree;
     private final MemberTree.@Nullable Node self; // null in a small group
-    private final BitSet arrived = new BitSet(); // by position
-    private int count; // of those
-    private long hopNanos = Long.MAX_VALUE;
+    private final Convergecast arrivals;
     private long wantedNanos = Long.MAX_VALUE;
     private boolean hasReported;
 
@@ -29,10 +28,11 @@ final class EpochBarrier {
         this.group = group;
         tree = group.view.tree();
         self = tree.isFlat() ? null : tree.node(group.self);
+        arrivals = new Convergecast(tree.all(), HOP_NANOS);
     }
 
     boolean isComplete() {
-        return count == tree.size();
+        return arrivals.isComplete();
     }
 
     /** Returns whether this node may decide about its keys. An owner that never calls this asks nobody. */
@@ -46,29 +46,18 @@ final class EpochBarrier {
 
     /** Returns whether this was the last member. */
     boolean onSynced(String member) {
-        if (self == null) arrived.set(tree.position(member));
-        return recount() && isComplete();
+        return self == null && arrivals.add(tree.subtree(tree.position(member)), group.nowNanos) && isComplete();
     }
 
     /** Returns whether these were the last members. */
     boolean onHandedOver(BitSet members) {
-        if (self == null || members.length() > tree.size()) return false;
-        arrived.or(members);
-        if (!recount()) return false;
-        hopNanos = isComplete() ? Long.MAX_VALUE : Math.min(hopNanos, group.nowNanos + HOP_NANOS);
-        if (!hasReported && arrived.nextClearBit(self.position()) >= self.end()) {
+        if (self == null || members.length() > tree.size() || !arrivals.add(members, group.nowNanos)) return false;
+        if (!hasReported && !arrivals.awaited().intersects(self.subtree())) {
             hasReported = true;
             tell(above(self));
         }
-        if (isComplete()) tell(self.children());
+        advance();
         return isComplete();
-    }
-
-    /** Returns whether more have arrived. */
-    private boolean recount() {
-        int before = count;
-        count = arrived.cardinality();
-        return count > before;
     }
 
     /** The members at the top have no parent, and tell each other. */
@@ -77,19 +66,18 @@ final class EpochBarrier {
     }
 
     private void tell(List<String> members) {
-        GroupMessage message = new GroupMessage.HandedOver((BitSet) arrived.clone());
+        GroupMessage message = new GroupMessage.HandedOver(arrivals.reported());
         for (String member : members) group.send(member, message);
     }
 
     void advance() {
-        if (self == null || group.nowNanos < hopNanos) return;
-        hopNanos = Long.MAX_VALUE;
-        tell(above(self));
+        if (!arrivals.pollDue(group.nowNanos) || self == null) return;
+        if (!isComplete()) tell(above(self));
         tell(self.children());
     }
 
     long nextDeadlineNanos() {
-        return hopNanos;
+        return arrivals.nextDeadlineNanos();
     }
 
     /** Returns for how long this node has waited. */
@@ -100,9 +88,10 @@ final class EpochBarrier {
     /** Returns the members that this node waits for, but not those that are hidden behind them. */
     List<String> missing() {
         for (MemberTree.Node node = self; node != null && node.depth() > 0; node = tree.node(node.parent()))
-            if (!arrived.get(tree.position(node.parent()))) return List.of(node.parent());
+            if (arrivals.awaited().get(tree.position(node.parent()))) return List.of(node.parent());
         List<String> missing = new ArrayList<>();
-        for (int at = arrived.nextClearBit(0); at < tree.size(); at = arrived.nextClearBit(tree.end(at)))
+        BitSet awaited = arrivals.awaited();
+        for (int at; (at = awaited.nextSetBit(0)) >= 0; awaited.andNot(tree.subtree(at)))
             missing.add(tree.peer(at).name());
         return missing;
     }

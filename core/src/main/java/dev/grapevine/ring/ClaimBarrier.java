@@ -13,8 +13,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The members form a {@link SpanningTree} in the order of their names. Each sends {@link Ready} to its parent once it and its children
  * are ready. Then {@link Agreed} travels down from the root.
+ *
+ * <p>This is no {@link dev.grapevine.protocol.Convergecast}, which needs a list that the members share already. Here each
+ * derives its own, and a report must be kept until its receiver has the same: otherwise each level would wait for a retry.
  */
-final class Convergecast {
+final class ClaimBarrier {
     /** In smaller rings, direct claims cost as little and are faster. */
     static final int MIN_MEMBERS = 65;
 
