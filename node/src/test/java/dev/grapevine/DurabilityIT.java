@@ -128,7 +128,7 @@ class DurabilityIT {
     void anUnusableDirectoryIsExplained(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("file"), "");
         assertThatThrownBy(() -> local("a").dataDirectory(file).start())
-                .hasMessageContaining(file + " cannot be used as dataDirectory: it is a file");
+                .hasMessageContaining(file + " cannot be used as a data directory: it is a file");
         try (Grapevine first = local("a").dataDirectory(directory).start()) {
             assertThat(first.state().status().size()).isZero();
             assertThatThrownBy(() -> local("b").dataDirectory(directory).start())

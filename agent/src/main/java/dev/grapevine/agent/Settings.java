@@ -280,6 +280,9 @@ public final class Settings {
         Path directory = dataDirectory();
         if (directory != null && Files.exists(directory) && !Files.isDirectory(directory))
             throw new IllegalArgumentException("data-directory = " + directory + " is not a directory");
+        if (directory != null && Files.exists(directory.resolve("services.jsonl")))
+            throw new IllegalArgumentException("data-directory = " + directory
+                    + " has the format of Grapevine 0.2.0 and was left unchanged, so run that version or use an empty directory");
     }
 
     /** Returns the configured keys, the primary one first. */

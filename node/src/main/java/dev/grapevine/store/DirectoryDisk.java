@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A {@link Disk} backed by a locked directory. The files are in its subdirectory {@code entries}. */
 final class DirectoryDisk implements Disk {
+    static final String FILES = "entries";
+
     private static final boolean CAN_FSYNC_DIRECTORIES = File.separatorChar == '/'; // Windows cannot fsync a directory
 
     private final Path directory;
@@ -29,7 +31,7 @@ final class DirectoryDisk implements Disk {
 
     DirectoryDisk(Path directory) throws IOException {
         this.directory = directory;
-        this.files = directory.resolve("entries");
+        this.files = directory.resolve(FILES);
         Path log = files.resolve(MapLog.LOG);
         if (Files.isRegularFile(log))
             try (ReadableByteChannel file = Files.newByteChannel(log)) {

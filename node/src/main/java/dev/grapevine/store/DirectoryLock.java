@@ -82,7 +82,7 @@ public final class DirectoryLock implements AutoCloseable {
                 throw error;
             }
         } catch (FileSystemException error) { // its message is often just the file name
-            throw new IOException(directory + " cannot be used as dataDirectory: " + reason(error), error);
+            throw new IOException(directory + " cannot be used as a data directory: " + reason(error), error);
         }
     }
 
@@ -99,7 +99,7 @@ public final class DirectoryLock implements AutoCloseable {
 
     private static IOException inUse(Path directory, String holder) {
         return new IOException(directory + " is in use by another node" + (holder.isEmpty() ? "" : " " + holder)
-                + ": give each node its own dataDirectory");
+                + ": give each node its own data directory");
     }
 
     static Object identity(Path path) throws IOException {

@@ -34,6 +34,9 @@ public final class WriteAheadLog implements AutoCloseable {
     /** The file that {@link #setAside} writes. */
     public static final String SET_ASIDE = "log.outdated";
 
+    /** How long a write may take before the disk counts as failing. */
+    public static final Duration STALL = Duration.ofSeconds(20);
+
     private static final Logger LOG = LoggerFactory.getLogger(WriteAheadLog.class);
     private static final long COMPACTION_STEP_BYTES = 1 << 18;
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -46,6 +49,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private final long fsyncIntervalNanos;
     private final String location;
     private final boolean isIntact;
+    private final boolean wasMissing;
     private final Thread writer =
             Thread.ofPlatform().daemon().name("grapevine-store").unstarted(this::run);
     // Guarded by this:
@@ -81,11 +85,12 @@ public final class WriteAheadLog implements AutoCloseable {
         }
     }
 
-    private WriteAheadLog(MapLog log, long fsyncIntervalNanos, String location, boolean isIntact) {
+    private WriteAheadLog(MapLog log, long fsyncIntervalNanos, String location, boolean isIntact, boolean wasMissing) {
         this.log = log;
         this.fsyncIntervalNanos = fsyncIntervalNanos;
         this.location = location;
         this.isIntact = isIntact;
+        this.wasMissing = wasMissing;
     }
 
     /**
@@ -140,7 +145,7 @@ public final class WriteAheadLog implements AutoCloseable {
                 while (!log.compactStep()) {}
             }
             WriteAheadLog opened = new WriteAheadLog(
-                    log, fsyncInterval.toNanos(), disk.toString(), recovered.remove(CORRUPTION_MARKER) == null);
+                    log, fsyncInterval.toNanos(), disk.toString(), recovered.remove(CORRUPTION_MARKER) == null, recovery.isMissing());
             opened.writer.start();
             return opened;
         } catch (IOException | RuntimeException | Error error) {
@@ -155,6 +160,16 @@ public final class WriteAheadLog implements AutoCloseable {
      */
     public boolean isIntact() {
         return isIntact;
+    }
+
+    /** Returns whether the directory had been used before, but had no log. */
+    public boolean wasMissing() {
+        return wasMissing;
+    }
+
+    /** Returns where the log of this directory is preserved if it is corrupt. */
+    public static Path damagedCopy(Path directory) {
+        return directory.resolve(DirectoryDisk.FILES).resolve(MapLog.CORRUPT);
     }
 
     /** Clears the corruption marker, once the owner has dealt with the lost data. */

@@ -246,10 +246,10 @@ class AgentIT {
 
         restarted.node().kill();
         restarted.close();
-        Files.writeString(directory.resolve("services.jsonl"), "[{\"ke\n");
+        Files.writeString(directory.resolve("services/entries/log"), "[{\"ke\n");
         Agent damaged = start("a", Map.of("data-directory", directory.toString()));
         assertThat(get(damaged, "/v1/agent/services").body()).isEqualTo("{}");
-        assertThat(damaged.node().health().reasons().toString()).contains("SERVICE_NOT_REGISTERED", "services.damaged");
+        assertThat(damaged.node().health().reasons().toString()).contains("SERVICE_NOT_REGISTERED", "log.damaged");
         awaitWithout(b, "/v1/catalog/services", "db");
     }
 

@@ -35,7 +35,9 @@ class HealthChecksIT {
         agents.put(a, "/v1/agent/service/maintenance/held?enable=True&reason=repair", "");
         agents.put(a, "/v1/agent/maintenance?enable=1&reason=reboot", "");
         agents.put(a, "/v1/agent/service/deregister/gone", "");
-        Files.copy(live.resolve("services.jsonl"), copy.resolve("services.jsonl"));
+        Files.copy(
+                live.resolve("services/entries/log"),
+                Files.createDirectories(copy.resolve("services/entries")).resolve("log"));
         String checks = agents.get(a, "/v1/agent/checks").body();
         a.close();
 

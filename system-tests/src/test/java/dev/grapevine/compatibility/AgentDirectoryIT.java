@@ -1,6 +1,7 @@
 package dev.grapevine.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.agent.Agent;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -38,8 +40,6 @@ class AgentDirectoryIT {
     @MethodSource("dev.grapevine.compatibility.Releases#all")
     void anAgentRecoversEverythingThatTheReleaseWrote(Path release, @TempDir Path directory) throws Exception {
         Releases.copy(release.resolve("agent"), directory);
-        Path journal = directory.resolve("services.jsonl");
-        Files.writeString(journal, Files.readString(journal).replace("{\"key\"", "{\"ofALaterRelease\":1,\"key\""));
 
         try (Agent agent = start(directory)) {
             check(agent);
@@ -49,6 +49,17 @@ class AgentDirectoryIT {
         for (Path each : Releases.all())
             sampled.addAll(Releases.contents(each.resolve("agent")).keySet());
         assertThat(Releases.contents(directory).keySet()).isSubsetOf(sampled);
+    }
+
+    @Test
+    void aDirectoryWithTheEarlierJournalIsRefusedAndLeftUnchanged(@TempDir Path directory) throws Exception {
+        Path journal = Files.writeString(directory.resolve("services.jsonl"), "[]\n");
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> start(directory))
+                .withMessageContainingAll(directory.toString(), "0.2.0", "use an empty directory");
+        assertThat(Releases.contents(directory)).hasSize(1);
+        assertThat(journal).hasContent("[]\n");
     }
 
     private static void check(Agent agent) {

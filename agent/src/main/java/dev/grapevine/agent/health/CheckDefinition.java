@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A check with its identity resolved. The component names are keys in the {@link Journal}.
+ * A check with its identity resolved. The component names are keys in the {@link ServiceStore}.
  *
  * @param serviceId empty for a check of the node
  */

@@ -4,6 +4,7 @@ import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,19 +15,20 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services and checks of this host. It collects changes, and {@link #commit} hands them to the journal and the
+ * The services and checks of this host. It collects changes, and {@link #commit} hands them to the store and the
  * cluster, so that neither sees half of an operation. Not thread-safe.
  */
 final class Inventory {
     /** The service id of the node's own checks. */
     static final String NODE = "";
 
-    private final Journal journal;
+    private final Consumer<List<ServiceStore.Entry>> store;
     private final ServicePublisher publisher;
     private final Duration minDeregisterAfter;
     private final LongSupplier clock;
@@ -35,11 +37,11 @@ final class Inventory {
     private final Map<String, Set<String>> checkIdsByService = new HashMap<>();
     private final Set<String> servicesFromFile = new HashSet<>();
     private final Set<String> checksFromFile = new HashSet<>();
-    private final List<Journal.Entry> unsaved = new ArrayList<>();
+    private final List<ServiceStore.Entry> unsaved = new ArrayList<>();
     private final Set<String> unpublished = new TreeSet<>(Set.of(NODE)); // the node first: its checks affect the rest
 
-    Inventory(Journal journal, ServicePublisher publisher, Duration minDeregisterAfter, LongSupplier clock) {
-        this.journal = journal;
+    Inventory(Consumer<List<ServiceStore.Entry>> store, ServicePublisher publisher, Duration minDeregisterAfter, LongSupplier clock) {
+        this.store = store;
         this.publisher = publisher;
         this.minDeregisterAfter = minDeregisterAfter;
         this.clock = clock;
@@ -89,7 +91,7 @@ final class Inventory {
         services.put(id, registration.toService(fromFile ? Registration.Origin.FILE : Registration.Origin.AGENT_API));
         if (fromFile) servicesFromFile.add(id);
         else servicesFromFile.remove(id);
-        unsaved.add(Journal.Entry.ofService(id, fromFile ? null : registration));
+        unsaved.add(ServiceStore.Entry.ofService(id, fromFile ? null : registration));
         unpublished.add(id);
     }
 
@@ -98,7 +100,7 @@ final class Inventory {
         for (HealthCheck check : checksOf(id)) removeCheck(check.definition().id());
         services.remove(id);
         servicesFromFile.remove(id);
-        unsaved.add(Journal.Entry.ofService(id, null));
+        unsaved.add(ServiceStore.Entry.ofService(id, null));
         unpublished.add(id);
     }
 
@@ -134,7 +136,7 @@ final class Inventory {
         checksFromFile.remove(id);
         checkIdsByService.computeIfPresent(
                 check.definition().serviceId(), (key, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
-        unsaved.add(Journal.Entry.ofCheck(id, null, null));
+        unsaved.add(ServiceStore.Entry.ofCheck(id, null, null));
         markChanged(check);
     }
 
@@ -144,10 +146,15 @@ final class Inventory {
         for (String id : List.copyOf(checksFromFile)) if (!checkIds.contains(id)) removeCheck(id);
     }
 
+    /** Notes that these are to be deleted from the store, unless they are put again before the commit. */
+    void forget(Collection<ServiceStore.Entry> saved) {
+        unsaved.addAll(0, saved.stream().map(entry -> ServiceStore.Entry.deleted(entry.key())).toList());
+    }
+
     /** Notes that a check's status is to be persisted. */
     void save(HealthCheck check) {
         CheckDefinition definition = check.definition();
-        unsaved.add(Journal.Entry.ofCheck(
+        unsaved.add(ServiceStore.Entry.ofCheck(
                 definition.id(),
                 checksFromFile.contains(definition.id()) ? null : definition,
                 check.save(clock.getAsLong(), System.currentTimeMillis())));
@@ -159,7 +166,7 @@ final class Inventory {
     }
 
     void commit() {
-        journal.append(unsaved);
+        store.accept(unsaved);
         unsaved.clear();
         for (String id : unpublished)
             if (id.equals(NODE))

@@ -27,19 +27,16 @@ import org.slf4j.LoggerFactory;
 public final class LocalServices implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
     private static final int MAX_SERVICES = 10_000;
-    private static final long DISK_RETRY_NANOS = 1_000_000_000; // not every tick: a retry writes the whole file
 
     private final Catalog catalog;
     private final boolean allowScripts;
-    private final Journal journal;
+    private final @Nullable ServiceStore store; // null without a data directory
     private final ServicePublisher publisher;
     private final CheckRunner runner;
     private final Inventory inventory; // guarded by this
     private final Map<HealthCheck, Runnable> cancellers = new HashMap<>(); // of running probes; guarded by this
     private boolean isStarted; // guarded by this
     private boolean isClosed; // guarded by this
-    private volatile boolean isDiskFailing;
-    private volatile long failedNanos; // of the last write that failed
 
     /**
      * Reads the persisted state, which takes effect with the first {@link #configure}.
@@ -52,11 +49,11 @@ public final class LocalServices implements AutoCloseable {
             throws IOException {
         this.catalog = catalog;
         this.allowScripts = allowScripts;
-        journal = new Journal(directory);
-        if (directory != null) catalog.node().onHealthCheck(new DamagedJournalCheck(directory));
+        store = directory == null ? null : new ServiceStore(directory);
+        if (store != null) catalog.node().onHealthCheck(store);
         publisher = new ServicePublisher(catalog.node());
         runner = new CheckRunner();
-        inventory = new Inventory(journal, publisher, minDeregisterAfter, runner::nowNanos);
+        inventory = new Inventory(this::persist, publisher, minDeregisterAfter, runner::nowNanos);
     }
 
     /**
@@ -80,11 +77,11 @@ public final class LocalServices implements AutoCloseable {
      */
     public synchronized void configure(List<Registration> services, List<CheckSpec> checks) {
         Configuration files = Configuration.of(services, checks, allowScripts);
-        Map<String, Journal.Entry> saved = isStarted ? Map.of() : journal.entries();
+        Map<String, ServiceStore.Entry> saved = isStarted || store == null ? Map.of() : store.entries();
         inventory.retainFromFile(files.services().keySet(), files.checks().keySet());
         for (Registration service : files.services().values()) inventory.putService(service, true);
         for (CheckDefinition check : files.checks().values()) {
-            Journal.Entry entry = saved.get(Journal.Entry.checkKey(check.id()));
+            ServiceStore.Entry entry = saved.get(ServiceStore.Entry.checkKey(check.id()));
             inventory.putCheck(check, true, entry == null ? null : entry.status());
         }
         if (!isStarted) restore(saved.values());
@@ -96,18 +93,16 @@ public final class LocalServices implements AutoCloseable {
     }
 
     /** Adds what was registered over HTTP before a restart, and forgets the rest. */
-    private void restore(Collection<Journal.Entry> saved) {
-        // All is deleted first; the commit writes what is kept in the same line.
-        journal.append(
-                saved.stream().map(entry -> Journal.Entry.deleted(entry.key())).toList());
-        for (Journal.Entry entry : saved)
+    private void restore(Collection<ServiceStore.Entry> saved) {
+        inventory.forget(saved); // the commit writes what is kept in the same batch
+        for (ServiceStore.Entry entry : saved)
             try {
                 if (entry.service() != null && inventory.service(entry.service().serviceId()) == null)
                     inventory.putService(entry.service(), false);
             } catch (HttpException e) {
                 LOG.warn("skipping a persisted service: {}", e.getMessage());
             }
-        for (Journal.Entry entry : saved) {
+        for (ServiceStore.Entry entry : saved) {
             CheckDefinition check = entry.check();
             if (check == null || inventory.check(check.id()) != null) continue;
             if (!check.serviceId().equals(NODE) && inventory.service(check.serviceId()) == null) continue;
@@ -243,33 +238,24 @@ public final class LocalServices implements AutoCloseable {
             change.run();
             inventory.commit();
         }
-        if (!sync())
-            throw new HttpException(
-                    500, "the change is in effect, but cannot be written to the data directory; see the agent's log");
-    }
-
-    private boolean sync() {
         try {
-            journal.sync();
-            isDiskFailing = false;
-            return true;
+            if (store != null) store.sync();
         } catch (IOException e) {
-            if (!isDiskFailing) LOG.warn("cannot persist the services: {}", e.toString());
-            failedNanos = runner.nowNanos();
-            isDiskFailing = true;
-            return false;
+            throw new HttpException(
+                    500, "the change is in effect, but cannot be written to the data directory; see the agent's health");
         }
     }
 
-    private void tick() {
-        synchronized (this) {
-            if (isClosed) return;
-            cancelObsoleteProbes();
-            long nowNanos = runner.nowNanos();
-            for (HealthCheck check : inventory.checks()) tick(check, nowNanos);
-            inventory.commit();
-        }
-        if (!isDiskFailing || runner.nowNanos() - failedNanos >= DISK_RETRY_NANOS) sync();
+    private void persist(List<ServiceStore.Entry> changes) {
+        if (store != null) store.append(changes);
+    }
+
+    private synchronized void tick() {
+        if (isClosed) return;
+        cancelObsoleteProbes();
+        long nowNanos = runner.nowNanos();
+        for (HealthCheck check : inventory.checks()) tick(check, nowNanos);
+        inventory.commit();
     }
 
     private void cancelObsoleteProbes() {
@@ -308,16 +294,15 @@ public final class LocalServices implements AutoCloseable {
 
     @Override
     public void close() {
-        if (stop()) sync();
+        stop();
         runner.close();
+        if (store != null) store.close();
     }
 
-    /** Returns whether there is a state to persist; after a failed start, the file must stay as it is. */
-    private synchronized boolean stop() {
+    private synchronized void stop() {
         isClosed = true;
-        if (!isStarted) return false;
+        if (!isStarted) return; // after a failed start, the log must stay as it is
         inventory.checks().forEach(inventory::save); // the latest results, which bridge a quick restart
         inventory.commit();
-        return true;
     }
 }
